@@ -365,10 +365,23 @@ static bool probe_start(const struct owner_update *u, bool probe_owner)
 	return true;
 }
 
+/*
+ * Reports whether a further update could change the state or start a wait. The guards and their
+ * deadlines were those of the state `from`, and no peer's claim may follow to cause that update.
+ */
+static bool needs_follow_up(const struct owner_update *u, enum vip_state from)
+{
+	bool is_final =
+		u->v->state == VIP_BACKUP ? u->peer != NULL : str_eq(u->choice.node, u->in->self);
+
+	return u->in->reelect || (u->v->state != from && !is_final);
+}
+
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 {
 	const struct vip_claim *winner = winning_claim(v, in->self);
 	struct owner_update u = {v, in, now, .outranked = winner != NULL};
+	enum vip_state from = v->state;
 
 	if (!v->epoch) {
 		v->epoch = EPOCH_INITIAL;
@@ -400,6 +413,8 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 		table_elect(&u);
 	if (v->state == VIP_RELEASING)
 		v->deadline = v->release_end;
+	if (needs_follow_up(&u, from))
+		deadline_lower(v, now + 1);
 	epoch_revise(&u);
 	bool probe = probe_start(&u, probe_owner);
 

@@ -801,7 +801,11 @@ static void test_node_that_cannot_deliver_does_not_replace_a_proxy(void **state)
 	static const struct {
 		const char *health, *want;
 		bool proxy;
-	} cases[] = {{"010", "-O-", true}, {"020", "--P", true}, {"020", "-O-", false}};
+	} cases[] = {
+		{"010", "-O-", true},
+		{"020", "--P", true},
+		{"020", "-R-", false}, /* B takes the VIP, and offers it to the healthier A. */
+	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -1502,6 +1506,84 @@ static void test_make_before_break(void **state)
 	}
 }
 
+/* B lacks the configuration, and no third node sends a claim that would cause an update. */
+static void test_vip_returns_from_a_successor_that_never_claims_it(void **state)
+{
+	(void)state;
+	for (int probing = 0; probing <= 1; probing++) {
+		struct lab *lab = lab_new();
+		const char *claimed = probing ? "V--" : "O--";
+
+		lab->nodes[A].in.yield_on_conflict = probing;
+		lab->nodes[B].stalled = lab->nodes[C].stalled = true;
+		assert_string_equal(run(lab, SOON), claimed);
+		views_set(lab, "Ba", "00x");
+		if (!probing)
+			assert_string_equal(run(lab, CLAIM_WAIT), "R--");
+		assert_string_equal(run(lab, CLAIM_WAIT), "---");
+		assert_string_equal(run(lab, SOON), claimed);
+		lab_free(lab);
+	}
+}
+
+static void inputs_randomize(struct member *n, const struct random_source *random)
+{
+	static const char *const rankings[] = {"",   "a",   "b",   "ab",  "ba", "Ab",
+					       "Ba", "abc", "cba", "Bac", "Cab"};
+	static const char *const healths[] = {"000", "000", "00x", "00x", "x00", "0x0", "r00",
+					      "0r0", "s00", "0s0", "200", "030", "0b0"};
+	const char *ranking = rankings[random_below(random, ARRAY_SIZE(rankings))];
+
+	view_set(n, ranking, healths[random_below(random, ARRAY_SIZE(healths))]);
+	n->in.is_proxy = random_below(random, 2);
+	n->in.reelect = random_below(random, 8) == 0;
+	n->in.stale = random_below(random, 8) == 0;
+	n->in.hash_only = random_below(random, 16) == 0;
+}
+
+/* Runs the updates that are due, and reports whether an extra one has an effect. */
+static bool has_lost_wakeup(struct member *n, usec_t now)
+{
+	for (int updates = 0; n->vip.deadline <= now; updates++) {
+		assert_true(updates < VIP_STATE_COUNT);
+		vip_update(&n->vip, &n->in, now++);
+	}
+	struct vip before = n->vip;
+
+	/* A takeover is not at rest until the previous owner has withdrawn its claim. */
+	if ((before.state == VIP_OWNER || before.state == VIP_PROBING) && before.n_claims > 0)
+		return false;
+	vip_update(&n->vip, &n->in, now);
+	return n->vip.state != before.state || n->vip.deadline < before.deadline;
+}
+
+/* Two or three nodes have random, different views. */
+static void test_no_lost_wakeup(void **state)
+{
+	uint32_t seeds = getenv("METALLB_SOAK") ? 20000 : 30;
+
+	(void)state;
+	for (uint32_t seed = 1; seed <= seeds; seed++) {
+		struct random_source random = {random_fill, &(uint32_t){seed}};
+		struct lab *lab = lab_new();
+		uint32_t n_nodes = 2 + seed % 2;
+
+		for (size_t i = 0; i < NODES; i++) {
+			lab->nodes[i].stalled = i >= n_nodes;
+			lab->nodes[i].in.yield_on_conflict = seed % 3 == 0;
+		}
+		for (int step = 0; step < 20; step++) {
+			inputs_randomize(&lab->nodes[random_below(&random, n_nodes)], &random);
+			run(lab, (1 + random_below(&random, 500)) * STEP);
+			for (size_t i = 0; i < n_nodes; i++)
+				if (has_lost_wakeup(&lab->nodes[i], lab->now))
+					fail_msg("seed %u, step %d: node %s in %s", seed, step,
+						 names[i], lab->states);
+		}
+		lab_free(lab);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1574,6 +1656,8 @@ int main(void)
 		cmocka_unit_test(test_strongest_claim_wins_within_an_epoch),
 		cmocka_unit_test(test_probe_results),
 		cmocka_unit_test(test_make_before_break),
+		cmocka_unit_test(test_vip_returns_from_a_successor_that_never_claims_it),
+		cmocka_unit_test(test_no_lost_wakeup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
