@@ -83,7 +83,9 @@ struct speaker_sim {
 	struct writer_fsm *status_writer;
 	usec_t keys_at; /* when the speaker next reads the mounted gossip keys */
 	usec_t due;
-	usec_t cpu_time; /* spent in the current event loop iteration */
+	usec_t planned_at;    /* when the speaker last reconciled a Service */
+	unsigned rest_checks; /* calls of expect_no_lost_wakeup() since then */
+	usec_t cpu_time;      /* spent in the current event loop iteration */
 	/*
 	 * The speaker watches full Node objects instead of rows in the API server's Table format.
 	 */
@@ -399,6 +401,12 @@ bool node_has_planned(const struct sim *s, unsigned i);
  * nodes whose MAC addresses appear in the replies.
  */
 unsigned vip_owners(const struct sim *s, unsigned side, unsigned k);
+
+/*
+ * Reconciles every Service on node i without new input, and fails if that changes a decision or
+ * starts a timer (system_wakeups.c). The speaker must have no work that is due.
+ */
+void expect_no_lost_wakeup(struct sim *s, unsigned i);
 
 /* ---- operators (system_operator.c); i is the host index ---- */
 

@@ -20,6 +20,10 @@
 #define SIM_HEARTBEAT_PORT 7947
 /* Maximum event loop iterations without the clock advancing. */
 #define ITERATIONS_MAX 1000
+/* A speaker is at rest if it has reconciled no Service for this long. */
+#define REST (1 * S)
+/* With more Services, rest_check() would dominate the run time. */
+#define REST_SERVICES_MAX 100
 /* The CPU time of a slow speaker's work in microseconds. */
 #define CPU_PER_SERVICE 40
 #define CPU_PER_PACKET  15
@@ -467,6 +471,23 @@ static void iteration_charge(struct sim *s, struct host *n, const struct work *b
 	n->speaker->cpu_time = 0;
 }
 
+/* Looks for a lost wakeup after 1, 2, 4, ... times REST. `before` precedes the last iteration. */
+static void rest_check(struct sim *s, unsigned i, const struct work *before)
+{
+	struct speaker_sim *p = s->nodes[i].speaker;
+
+	if (s->nodes[i].work.plans > before->plans) {
+		p->planned_at = s->now;
+		p->rest_checks = 0;
+	}
+	if (s->now < p->planned_at + (REST << p->rest_checks) || !node_has_planned(s, i) ||
+	    plan_deadline(p->plan) <= s->now ||
+	    table_count(&plan_context(p->plan)->decisions) > REST_SERVICES_MAX)
+		return;
+	expect_no_lost_wakeup(s, i);
+	p->rest_checks++;
+}
+
 void node_wake(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
@@ -512,6 +533,7 @@ void node_wake(struct sim *s, unsigned i)
 		api_relist_nodes(s, i);
 	if (changes & PLAN_READ_POD)
 		own_pod_read(s, i);
+	rest_check(s, i, &before);
 	p->due = deadline(p);
 	if (s->nodes[i].terminating &&
 	    (plan_can_exit(p->plan) || plan_exit_deadline(p->plan) <= s->now))

@@ -947,6 +947,57 @@ static void runtime_dead_during_upgrade(struct trial *t)
 	expect_recovery(t, START_WAIT, BRIEFLY);
 }
 
+/* ---- speakers with different views of the configuration ---- */
+
+/* Fails if a VIP gets no ARP reply for longer than a wait for a claim that never comes. */
+static void expect_bounded_gaps(struct trial *t, usec_t time)
+{
+	usec_t gap_max = CLAIM_WAIT + t->s.n * CLAIM_SKEW;
+
+	for (usec_t end = t->s.now + time; t->s.now < end;) {
+		trial_observe(t, 100 * MS);
+		for (unsigned k = 0; k < SVC_COUNT; k++)
+			if (t->s.now - t->services[k].replied_at > gap_max)
+				fail(&t->s, "s%u has had no owner for %.1f s", k,
+				     (double)gap_max / 1e6);
+	}
+}
+
+/*
+ * An object becomes invalid, and the preferred node's speaker restarts. Only its peers still have
+ * the previous version, so they release the VIPs to a node that never claims them.
+ */
+static void views_diverge(struct trial *t, enum api_kind kind, const char *key, const char *mistake)
+{
+	struct sim *s = &t->s;
+
+	trial_unpin(t);
+	node_put(s, t->victim, ",'rack':'a'", true);
+	api_mergef(s, API_L2ADVERTISEMENT, NS "/all",
+		   "{'spec':{'preferredNodeSelectors':[{'weight':50,"
+		   "'preference':{'matchLabels':{'rack':'a'}}}]}}");
+	pods_distribute(t);
+	_cleanup_free_ char *valid = xstrdup(json_object_to_json_string(api_get(s, kind, key)));
+
+	api_mergef(s, kind, key, "{'spec':{%s}}", mistake);
+	expect_served(t, 2 * S);
+	t->may_withdraw = 1u << t->victim;
+	node_terminate(s, t->victim, true);
+	expect_bounded_gaps(t, 40 * S);
+	api_put(s, kind, json_tokener_parse(valid));
+	expect_bounded_gaps(t, 40 * S);
+}
+
+static void advertisement_diverges(struct trial *t)
+{
+	views_diverge(t, API_L2ADVERTISEMENT, NS "/all", "'ipAddressPools':['pool','pool']");
+}
+
+static void pool_diverges(struct trial *t)
+{
+	views_diverge(t, API_IPADDRESSPOOL, NS "/pool", "'addresses':['typo']");
+}
+
 const struct failover_scenario failover_scenarios[] = {
 	{"local-rollouts", local_rollouts_with_slow_proxies},
 	{"local-rollout-of-two", local_rollout_of_two, .min_nodes = 3},
@@ -1008,5 +1059,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"application-and-runtime-down", application_and_runtime_down},
 	{"annotation-without-proxy", annotation_without_proxy},
 	{"runtime-dead-during-upgrade", runtime_dead_during_upgrade, .networks = 1},
+	{"advertisement-diverges", advertisement_diverges},
+	{"pool-diverges", pool_diverges},
 	{NULL},
 };

@@ -7,6 +7,7 @@
  * 2. An invalid object does not affect other objects.
  * 3. After convergence, status objects, Events and plans agree with the ARP replies.
  * 4. A new speaker starts announcing promptly once it reaches the API server.
+ * 5. At rest, an update without new input changes no owner and starts no timer.
  *
  * While faults overlap, the owner need not be the best node; it must deliver once they have ended.
  * Single faults have tighter bounds; see `single_faults`. Neither they nor the link faults of
