@@ -768,12 +768,20 @@ static void deaf_owner(struct trial *t)
 static void heartbeats_blocked(struct trial *t)
 {
 	struct sim *s = &t->s;
+	usec_t timeout = s->nodes[t->victim].opt.heartbeat_timeout;
+	/*
+	 * The victim polls every peer by the time that it suspects a ring neighbor. It then allows
+	 * for neighbor resolution, and completes its last poll.
+	 */
+	usec_t detection = SUSPECT_AFTER(timeout) + (NEIGHBOR_RETRY + timeout) +
+			   (timeout - POLL_AFTER(timeout));
 
 	trial_unpin(t);
 	s->drops_heartbeat_frames = true;
 	for (unsigned i = 0; i < s->n; i++)
 		s->closed[HEARTBEAT_UDP][i][t->victim] = true;
-	trial_observe(t, 4 * S);
+	/* The successor's claim cannot arrive, so the victim's release times out. */
+	trial_observe(t, detection + CLAIM_WAIT);
 	expect_served(t, BRIEFLY);
 	for (unsigned i = 0; i < s->n; i++)
 		if (health_self(plan_context(s->nodes[i].speaker->plan)->health)->status.flags &
