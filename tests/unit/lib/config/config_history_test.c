@@ -133,6 +133,7 @@ static const struct mistake side_effects[] = {
 static struct site {
 	json_object *stored; /* "KIND NAME" -> the object */
 	int version;
+	unsigned seed; /* of the random edits */
 	struct cache *cache;
 	struct config_history history;
 	struct config *original;
@@ -198,7 +199,7 @@ static void store(const char *edit, bool replace)
 	cache_put(site.cache, obj);
 }
 
-static struct config *build_with(struct config_history *history)
+static struct config *build_as(struct config_options options, struct config_history *history)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct objects objs;
@@ -206,9 +207,14 @@ static struct config *build_with(struct config_history *history)
 
 	config_report_free(site.report);
 	cache_config_objects(site.cache, a, &objs);
-	config_build(&objs, &(struct config_options){.node = "n1", .history = history}, &cfg,
-		     &site.report);
+	options.history = history;
+	config_build(&objs, &options, &cfg, &site.report);
 	return cfg;
+}
+
+static struct config *build_with(struct config_history *history)
+{
+	return build_as((struct config_options){.node = "n1"}, history);
 }
 
 static void build(void)
@@ -575,6 +581,232 @@ static void test_overlap_after_a_restart(void **state)
 	}
 }
 
+/* ---- random edits ---- */
+
+#define NAME "<a|b|c>"
+#define RANGE                                                                                      \
+	"<10.0.1.0/24|10.0.2.0/24|10.0.3.0/24|10.0.4.0/24|10.0.2.0/23|10.0.1.0/25|"                \
+	"10.0.1.128/25|'fd00::/64'|'fd01::/64'|typo>"
+
+/* "<x|y>" stands for x or y. */
+static const char *const templates[] = {
+	"<IPAddressPool|L2Advertisement|BGPPeer|BGPAdvertisement> " NAME,
+	"<Secret|Community|BFDProfile> " NAME,
+	"IPAddressPool " NAME " addresses: [" RANGE "]",
+	"IPAddressPool " NAME " addresses: [" RANGE ", " RANGE
+	"], labels: {<|x: a|z: b|x: a, z: b>}",
+	"Node <n1|n2> labels: {rack: <a|b><|, asn: '3'|, asn: '4'>}",
+	"Secret " NAME " type: kubernetes.io/basic-auth, data: {password: <b25l|dHdv|''>}",
+	"BFDProfile " NAME " echoMode: <true|false>, detectMultiplier: <1|3|5>",
+	"Community " NAME " communities: [{name: <one|two|three>, value: <'1:1'|'4:4'|x>}]",
+	"BGPPeer <a|b|d> " PEER "peerAddress: 192.0.2.<1|2|3|4>",
+	"BGPPeer " NAME " bfdProfile: <a|b|''>",
+	"BGPPeer " NAME " passwordSecret: {<|name: b>}",
+	"<BGPPeer|BGPAdvertisement|L2Advertisement> " NAME
+	" nodeSelectors: [<||{matchLabels: {rack: a}}|{matchLabels: {rack: b}}>]",
+	"BGPAdvertisement " NAME " localPref: <0|2|3>, ipAddressPools: [<|a|b|a, c>]",
+	"BGPAdvertisement " NAME " aggregationLength: <24|32>",
+	"BGPAdvertisement " NAME
+	" <communities: [three]|communities: [one, two]|peers: [a]|peers: [b]>",
+};
+
+/* The objects that the templates can add to the working configuration. */
+static const char *const additions[] = {
+	"IPAddressPool c",    "L2Advertisement b", "L2Advertisement c", "BGPPeer d",
+	"BGPAdvertisement c", "Community c",       "BFDProfile b",      "BFDProfile c",
+};
+
+static struct buf trace; /* the edits of the current seed */
+
+#define expect(condition) expect_true(condition, #condition)
+
+static void expect_true(bool holds, const char *condition)
+{
+	if (holds)
+		return;
+	fputs(buf_str(&trace), stderr);
+	fail_msg("false after these edits: %s", condition);
+}
+
+static size_t draw(size_t n)
+{
+	return (size_t)rand_r(&site.seed) % n;
+}
+
+static void template_expand(const char *p, struct buf *out)
+{
+	for (; *p; p++) {
+		const char *chosen = p;
+
+		if (*p != '<') {
+			buf_add_char(out, *p);
+			continue;
+		}
+		for (size_t n = 0; *p != '>'; p++)
+			if (strchr("<|", *p) && draw(++n) == 0)
+				chosen = p + 1;
+		buf_add(out, chosen, strcspn(chosen, "|>"));
+	}
+}
+
+static void store_traced(const char *text, bool replace)
+{
+	buf_printf(&trace, "%s%s\n", replace ? "restore " : "", text);
+	store(text, replace);
+}
+
+static void store_random(void)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	if (draw(3) == 0) {
+		store_traced(working[draw(ARRAY_SIZE(working))], true);
+	} else if (draw(10) == 0) {
+		store_traced(mistakes[draw(ARRAY_SIZE(mistakes))].edit, false);
+	} else {
+		template_expand(templates[draw(ARRAY_SIZE(templates))], &text);
+		store_traced(buf_str(&text), false);
+	}
+}
+
+static bool has_errors(void)
+{
+	return site.report->n_errors + site.report->n_transient > 0;
+}
+
+/* A first build accepts a duplicate peer, or one without its node's value; see BGPSession. */
+static bool has_session_error(const struct config *cfg)
+{
+	for (const struct config_peer *p = cfg->peers; p < cfg->peers + cfg->n_peers; p++) {
+		if (!p->resolved && config_peer_is_per_node(p))
+			return true;
+		for (const struct config_peer *other = cfg->peers; other < p; other++)
+			if (ip_eq(&p->address, &other->address))
+				return true;
+	}
+	return false;
+}
+
+static void expect_no_deleted_object(const struct config *cfg)
+{
+	const struct config_versions *applied = site.history.applied;
+
+	for (enum api_kind kind = 0; kind < CONFIG_KIND_COUNT; kind++) {
+		for (size_t i = 0; i < applied[kind].n; i++) {
+			const struct api_object *obj = applied[kind].items[i];
+			const struct api_object *stored =
+				cache_find(site.cache, kind, NULL, obj->meta.name);
+
+			expect(stored && strcmp(stored->meta.uid, obj->meta.uid) == 0);
+		}
+	}
+	expect(cfg->n_peers == applied[API_BGPPEER].n);
+	expect(cfg->n_l2advs == applied[API_L2ADVERTISEMENT].n);
+	expect(cfg->n_bgpadvs == applied[API_BGPADVERTISEMENT].n);
+	for (size_t i = 0; i < cfg->n_pools; i++)
+		expect(cache_find(site.cache, API_IPADDRESSPOOL, NULL, cfg->pools[i].name));
+}
+
+static void expect_consistent(const struct config *cfg)
+{
+	for (const struct config_peer *p = cfg->peers; p < cfg->peers + cfg->n_peers; p++) {
+		expect(!*p->secret_name || *p->password);
+		expect(!*p->bfd_profile || config_find_bfd(cfg, p->bfd_profile));
+	}
+	for (size_t i = 0; i < cfg->n_bgpadvs; i++) {
+		const struct bgpadvertisement *in =
+			(const void *)site.history.applied[API_BGPADVERTISEMENT].items[i];
+
+		expect((in->communities.n > 0) == (cfg->bgpadvs[i]->attrs.n_communities > 0));
+	}
+	for (size_t i = 1; i < cfg->n_spans; i++)
+		expect(ip_cmp(&cfg->spans[i - 1].range.last, &cfg->spans[i].range.first) < 0);
+}
+
+static void expect_stable(struct config_options options, struct config first)
+{
+	buf_add_str(&trace, "second build\n");
+	config_free(build_as(options, &site.history));
+	struct config second = *site.history.cfg;
+
+	first.overlapping_pools = second.overlapping_pools = (struct strs){0};
+	expect(config_equal(&first, &second));
+}
+
+static void build_checked(struct config_options options)
+{
+	_cleanup_(table_fini) struct table worked = {0};
+
+	buf_add_str(&trace, "build\n");
+	for (enum api_kind kind = 0; kind < CONFIG_KIND_COUNT; kind++)
+		for (size_t i = 0; i < site.history.applied[kind].n; i++)
+			table_set(&worked, site.history.applied[kind].items[i]->meta.uid, &worked);
+	config_free(build_as((struct config_options){.backend = options.backend}, NULL));
+	bool invalid = has_errors();
+	struct config *fresh = build_as(options, NULL), *cfg = build_as(options, &site.history);
+
+	if (has_errors())
+		expect(invalid || has_session_error(fresh));
+	else
+		expect(config_equal(cfg, fresh));
+	for (size_t i = 0; i < site.report->n_findings; i++) {
+		const struct config_finding *f = &site.report->findings[i];
+
+		if (f->effect == EFFECT_SKIPPED || f->effect == EFFECT_OVERLAP)
+			expect(!table_find(&worked, f->obj->meta.uid));
+	}
+	expect_no_deleted_object(cfg);
+	expect_consistent(cfg);
+	if (draw(2))
+		expect_stable(options, *cfg);
+	config_free(fresh);
+	config_free(cfg);
+}
+
+static void random_edits_run(unsigned seed)
+{
+	const struct config_options options = {
+		.backend = seed % 4 ? BACKEND_NATIVE : BACKEND_FRR_K8S,
+		.node = seed % 5 ? "n1" : "",
+	};
+	const char *repairs[ARRAY_SIZE(working) + ARRAY_SIZE(additions)];
+
+	site.seed = seed;
+	buf_printf(&trace, "seed %u\n", seed);
+	if (options.backend == BACKEND_FRR_K8S)
+		store_traced("BGPPeer c", false);
+	for (int step = 0; step < 30; step++) {
+		if (step == 0 || draw(60) == 0) {
+			buf_add_str(&trace, "restart\n");
+			config_history_fini(&site.history);
+		}
+		if (draw(5))
+			build_checked(options);
+		store_random();
+	}
+	memcpy(repairs, working, sizeof(working));
+	memcpy(repairs + ARRAY_SIZE(working), additions, sizeof(additions));
+	for (size_t n = ARRAY_SIZE(repairs); n > 0; n--) {
+		size_t i = draw(n);
+
+		store_traced(repairs[i], true);
+		repairs[i] = repairs[n - 1];
+		build_checked(options);
+	}
+	buf_fini(&trace);
+}
+
+static void test_random_edits(void **state)
+{
+	unsigned seeds = getenv("METALLB_SOAK") ? 1000 : 5;
+
+	for (unsigned seed = 1; seed <= seeds; seed++) {
+		setup(state);
+		random_edits_run(seed);
+		teardown(state);
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -593,6 +825,7 @@ int main(void)
 		TEST(test_deletions_take_effect),
 		TEST(test_new_objects_cannot_use_deleted_references),
 		TEST(test_overlap_after_a_restart),
+		cmocka_unit_test(test_random_edits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
