@@ -550,6 +550,57 @@ static void test_a_rejected_removal_is_reported(void **state)
 	end();
 }
 
+/* Naming the pool that the Service already uses is no request to move. */
+static void test_undoing_a_change_of_a_named_pool_restores_the_ip(void **state)
+{
+	(void)state;
+	begin(POOL(FIRST));
+	edit(TENANT, ANNOTATE(ANNOTATION_POOL, "'pool'"));
+	run(SEC);
+	set_pool(POOL(SECOND));
+	run(SEC);
+	assert_true(has_ips(TENANT, "192.0.2.2"));
+	set_pool(POOL(FIRST "," SECOND));
+	run(SEC);
+	assert_true(has_ips(TENANT, V4));
+	end();
+}
+
+static void test_writing_the_history_keeps_foreign_conditions(void **state)
+{
+	(void)state;
+	begin(POOL(FIRST));
+	edit(TENANT, "{'status':{'conditions':[{'type':'Foreign','status':'True'}]}}");
+	run(SEC);
+	set_pool(POOL(SECOND));
+	run(SEC);
+	const char *conditions =
+		json_object_to_json_string(json_at(c.services[TENANT], "status", "conditions"));
+
+	assert_non_null(strstr(conditions, "ConfigurationChanged"));
+	assert_non_null(strstr(conditions, "Foreign"));
+	end();
+}
+
+/* A later move takes one write, so the Service is never without an IP. */
+static void test_a_successful_write_resets_the_failures(void **state)
+{
+	(void)state;
+	begin(POOL(FIRST));
+	c.obstacle = ALL_DENIED;
+	edit(TENANT, "{}");
+	run(5 * SEC);
+	c.obstacle = NO_OBSTACLE;
+	run(20 * SEC);
+	assert_true(has_ips(TENANT, V4));
+	c.n_requests = 0;
+	set_pool(POOL(SECOND));
+	run(SEC);
+	assert_true(has_ips(TENANT, "192.0.2.2"));
+	assert_int_equal(c.n_requests, 1);
+	end();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -561,6 +612,9 @@ int main(void)
 		cmocka_unit_test(test_undoing_a_pool_change_right_after_the_removal),
 		cmocka_unit_test(test_a_late_removal_changes_nothing),
 		cmocka_unit_test(test_a_rejected_removal_is_reported),
+		cmocka_unit_test(test_undoing_a_change_of_a_named_pool_restores_the_ip),
+		cmocka_unit_test(test_writing_the_history_keeps_foreign_conditions),
+		cmocka_unit_test(test_a_successful_write_resets_the_failures),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -333,6 +333,30 @@ static void test_withdrawn_entries_are_freed(void **state)
 	bgp_rib_fini(&rib);
 }
 
+/* A paced IPv4 update is pending, so the search for IPv4 withdrawals reaches the IPv6 routes. */
+static void test_each_withdrawal_has_one_family(void **state)
+{
+	struct bgp_route r[] = {route("10.0.0.1/32", 0), route("10.0.0.2/32", 0),
+				route("2001:db8::/32", 0), route("2001:db8::1/128", 0)};
+	struct bgp_rib rib;
+
+	(void)state;
+	bgp_rib_init(&rib);
+	bgp_rib_start(&rib, BGP_FAMILY_V4 | BGP_FAMILY_V6);
+	for (unsigned i = 0; i <= BGP_PACE_BURST; i++) {
+		bgp_rib_set(&rib, r, ARRAY_SIZE(r));
+		drain(&rib, T0);
+		r[1].attrs.local_pref++;
+	}
+	bgp_rib_set(&rib, &r[1], 1);
+	struct totals t = drain(&rib, T0);
+
+	assert_int_equal(t.withdrawn, 3);
+	assert_int_equal(t.messages, 2);
+	assert_int_equal(bgp_rib_pending(&rib), 1);
+	bgp_rib_fini(&rib);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -344,6 +368,7 @@ int main(void)
 		cmocka_unit_test(test_pacing_ends_with_the_route),
 		cmocka_unit_test(test_peer_rib_converges),
 		cmocka_unit_test(test_withdrawn_entries_are_freed),
+		cmocka_unit_test(test_each_withdrawal_has_one_family),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -394,6 +394,52 @@ static void test_vips(void **state)
 	assert_int_equal(view_of_decision(&applied).n_vips, 0);
 }
 
+static void test_helper_gets_every_slice(void **state)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	_cleanup_(buf_fini) struct buf packed = {0};
+	_cleanup_(buf_fini) struct buf data = {0};
+	struct endpointslice slices[3];
+	const struct dataplane_vip vip = {
+		.ip = ip_of("192.0.2.1"),
+		.service = &(struct service){.session_affinity = "", .external_traffic_policy = ""},
+		.slices = {(const void *[]){&slices[0], &slices[1], &slices[2]},
+			   ARRAY_SIZE(slices)},
+	};
+	const struct dataplane_request request = {
+		.op = DATAPLANE_APPLY,
+		.actions = {[FEATURE_BYPASS] = FEATURE_UPDATE},
+		.view = {.self = "a",
+			 .dead = {(const char *[]){"b"}, 1},
+			 .vips = &vip,
+			 .n_vips = 1},
+	};
+	struct dataplane_request decoded;
+	size_t n_endpoints = 0;
+
+	(void)state;
+	for (uint8_t i = 0; i < ARRAY_SIZE(slices); i++) {
+		buf_clear(&packed);
+		slice_pack(&packed,
+			   &(struct endpoint){.node_name = "b", .address = {IP_V4, {10, 0, 0, i}}});
+		slice_pack_end(&packed);
+		slices[i] = (struct endpointslice){
+			.address_type = "IPv4",
+			.endpoints = arena_memdup(a, packed.data, packed.len),
+			.n_endpoints = 1,
+		};
+	}
+	dataplane_request_encode(&request, &data);
+	assert_true(dataplane_request_decode(data.data, data.len, a, &decoded));
+	for (size_t i = 0; i < decoded.view.vips[0].slices.n; i++) {
+		const struct endpointslice *slice = decoded.view.vips[0].slices.items[i];
+
+		slice_for_each (slice, ep)
+			assert_int_equal(ep.address.b[3], n_endpoints++);
+	}
+	assert_int_equal(n_endpoints, ARRAY_SIZE(slices));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -406,6 +452,7 @@ int main(void)
 		cmocka_unit_test(test_hash),
 		cmocka_unit_test(test_request_has_all_fields),
 		cmocka_unit_test_setup_teardown(test_vips, setup, teardown),
+		cmocka_unit_test(test_helper_gets_every_slice),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

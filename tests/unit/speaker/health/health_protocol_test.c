@@ -1765,6 +1765,19 @@ static void test_output_queue_does_not_grow(void **state)
 	assert_int_equal(rig.h->cap_outputs, capacity);
 }
 
+/* Only the ring neighbors are polled, so most peers still appear to be up. */
+static void test_cut_off_node_has_no_quorum(void **state)
+{
+	(void)state;
+	rig_start(20);
+	assert_int_equal(health_quorum(rig.h), QUORUM_MAJORITY);
+	for (size_t i = 0; i < rig.n; i++)
+		rig.peers[i].replies = false;
+	assert_after(SUSPECT_AFTER(TIMEOUT), health_is_cut_off(rig.h));
+	assert_true(2 * health_state_count(rig.h, NODE_UP) > rig.n);
+	assert_int_equal(health_quorum(rig.h), QUORUM_MINORITY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1842,6 +1855,7 @@ int main(void)
 		TEST(test_late_polls_share_one_solicitation),
 		TEST(test_minority_polls_only_its_neighbors_urgently),
 		TEST(test_output_queue_does_not_grow),
+		TEST(test_cut_off_node_has_no_quorum),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
