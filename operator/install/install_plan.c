@@ -163,19 +163,35 @@ static bool fetch_own_pod(struct install_plan *p, struct write_request *step)
 
 /* ---- applying rendered objects ---- */
 
-static void on_applied(struct install_plan *p, const struct kube_result *result, usec_t now)
+/* Identifies one revision of an object. Ignores the status if the kind has a generation. */
+static uint64_t fingerprint(struct json_object *o)
+{
+	uint64_t generation = (uint64_t)json_int_at(o, "metadata", "generation");
+	uint64_t hash = hash_text(HASH_START + generation, kube_meta_str(o, "uid"));
+
+	return generation > 0 ? hash : hash_text(hash, kube_meta_str(o, "resourceVersion"));
+}
+
+static void record_write(struct install_plan *p, const struct kube_result *result, bool replaced)
 {
 	struct install_object *o = find(p, p->resource, p->name);
 
-	(void)now;
 	if (!result->ok)
 		return;
-	o->generation = json_object_get_int64(
-		kube_json_get(kube_json_get(result->body, "metadata"), "generation"));
-	snprintf(o->checksum, sizeof(o->checksum), "%s",
-		 render_annotation(result->body, RENDER_CHECKSUM));
-	snprintf(o->version, sizeof(o->version), "%s",
-		 kube_meta_str(result->body, "resourceVersion"));
+	o->written = fingerprint(result->body);
+	o->was_replaced = replaced;
+}
+
+static void on_applied(struct install_plan *p, const struct kube_result *result, usec_t now)
+{
+	(void)now;
+	record_write(p, result, false);
+}
+
+static void on_replaced(struct install_plan *p, const struct kube_result *result, usec_t now)
+{
+	(void)now;
+	record_write(p, result, true);
 }
 
 static bool apply(struct install_plan *p, struct write_request *step,
@@ -196,38 +212,38 @@ static bool apply(struct install_plan *p, struct write_request *step,
 }
 
 /*
- * Reports whether the object is unchanged since the last apply. Any difference is then
- * normalization by the API server, such as "0.5" to "500m".
+ * Reports whether the object is what the API server returned for the desired state. Any difference
+ * is then normalization, such as "0.5" to "500m", or the work of a mutating admission policy.
  */
-static bool is_as_applied(const struct install_object *o, const char *checksum)
+static bool is_as_written(const struct install_object *o, const struct render_object *desired)
 {
-	struct json_object *generation =
-		kube_json_get(kube_json_get(o->live, "metadata"), "generation");
+	return strcmp(render_annotation(o->live, RENDER_CHECKSUM), desired->checksum) == 0 &&
+	       fingerprint(o->live) == o->written;
+}
 
-	if (strcmp(o->checksum, checksum) != 0 ||
-	    strcmp(render_annotation(o->live, RENDER_CHECKSUM), checksum) != 0)
-		return false;
-	return strcmp(o->version, kube_meta_str(o->live, "resourceVersion")) == 0 ||
-	       (o->generation > 0 && json_object_get_int64(generation) == o->generation);
+static bool needs_apply(const struct install_object *o, const struct render_object *desired)
+{
+	return !render_is_applied(desired, o->live) && !is_as_written(o, desired);
 }
 
 static bool reconcile_object(struct install_plan *p, struct write_request *step,
 			     const struct render_object *desired)
 {
 	struct install_object *o = find(p, desired->resource, desired->name);
-	enum render_drift drift;
 
 	if (!o || !o->synced || install_is_unmanaged(o))
 		return false;
-	drift = render_compare(desired, o->live);
-	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, desired->checksum)))
-		return false;
-	if (drift == DRIFT_FIELDS)
+	if (needs_apply(o, desired))
 		return apply(p, step, o, desired->json);
+	if (!render_has_additions(desired, o->live) ||
+	    (o->was_replaced && is_as_written(o, desired)))
+		return false;
 	render_replace(desired, o->live, &step->body);
 	step->state_hash = hash_text(HASH_START, desired->checksum);
-	return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
-			    "reverting manual additions");
+	install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
+		     "reverting manual additions");
+	p->on_response = on_replaced;
+	return true;
 }
 
 /*
@@ -274,11 +290,32 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 	snprintf(desired.checksum, sizeof(desired.checksum), "%s",
 		 render_annotation(json, RENDER_CHECKSUM));
 	/* Extra list entries are not drift, because the administrator manages the Deployment. */
-	planned = (!*desired.checksum || (render_compare(&desired, o->live) == DRIFT_FIELDS &&
-					  !is_as_applied(o, desired.checksum))) &&
-		  apply(p, step, o, json);
+	planned = (!*desired.checksum || needs_apply(o, &desired)) && apply(p, step, o, json);
 	json_object_put(json);
 	return planned;
+}
+
+/*
+ * Reports whether this pod runs the image of its Deployment. If an admission policy rewrites the
+ * images of pods, only the end of the rollout shows that.
+ */
+static bool runs_image_of(const struct install_plan *p, struct json_object *deployment)
+{
+	if (str_eq(p->own_image, install_image_of(deployment, RENDER_CONTAINER)))
+		return true;
+	return json_int_at(deployment, "status", "observedGeneration") >=
+		       json_int_at(deployment, "metadata", "generation") &&
+	       json_int_at(deployment, "status", "updatedReplicas") >=
+		       json_int_at(deployment, "status", "replicas") &&
+	       json_int_at(deployment, "status", "readyReplicas") > 0;
+}
+
+static void on_webhook_image(struct install_plan *p, const struct kube_result *result, usec_t now)
+{
+	(void)now;
+	if (result->ok)
+		p->webhook_images = hash_text(p->webhook_images,
+					      install_image_of(result->body, RENDER_WEBHOOKS));
 }
 
 /*
@@ -295,13 +332,16 @@ static bool reconcile_webhook_image(struct install_plan *p, struct write_request
 	struct json_object *live = install_live(p, &kube_deployments, name);
 	const char *wanted = install_image_of(operator_deployment, RENDER_CONTAINER);
 	const char *actual = install_image_of(live, RENDER_WEBHOOKS);
-	bool upgraded = *wanted && p->own_image && strcmp(p->own_image, wanted) == 0;
+	uint64_t hash = hash_text(HASH_START, wanted);
 
-	if (!upgraded || !*actual || strcmp(actual, wanted) == 0 || render_is_unmanaged(live))
+	if (!*wanted || !*actual || strcmp(actual, wanted) == 0 || render_is_unmanaged(live) ||
+	    !runs_image_of(p, operator_deployment) || p->webhook_images == hash_text(hash, actual))
 		return false;
 	render_image_patch(live, RENDER_WEBHOOKS, wanted, &step->body);
-	step->state_hash = hash_text(HASH_START, wanted);
-	return install_step(p, step, WRITER_JSON_PATCH, &kube_deployments, name, "updating");
+	step->state_hash = p->webhook_images = hash;
+	install_step(p, step, WRITER_JSON_PATCH, &kube_deployments, name, "updating");
+	p->on_response = on_webhook_image;
+	return true;
 }
 
 bool install_reconcile_deployments(struct install_plan *p, struct write_request *step)

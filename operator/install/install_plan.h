@@ -35,9 +35,12 @@ struct install_object {
 	const char *name;
 	bool synced;              /* The informer has synced. */
 	struct json_object *live; /* NULL if the object does not exist */
-	/* The result of the last apply, used to distinguish server normalization from drift. */
-	int64_t generation;
-	char checksum[24], version[32];
+	/*
+	 * What the API server made of the last write; see fingerprint(). `was_replaced` means that
+	 * the write also removed extra entries, so any that remain come from an admission policy.
+	 */
+	uint64_t written;
+	bool was_replaced;
 };
 
 struct install_plan {
@@ -62,7 +65,8 @@ struct install_plan {
 
 	/* State carried between steps. */
 	char *pull_secrets;
-	char *own_image; /* image of the operator's pod; NULL if unknown */
+	char *own_image;         /* image of the operator's pod; NULL if unknown */
+	uint64_t webhook_images; /* a hash of the last requested and the resulting image */
 	void (*on_response)(struct install_plan *p, const struct kube_result *result, usec_t now);
 	const struct kube_resource *resource; /* with `name`, the target of the last step */
 	const char *name;

@@ -127,18 +127,11 @@ void render_default(const char *ns, struct buf *out);
  */
 const char *render_text(struct json_object *o);
 
-/* How a live object differs from the desired one. */
-enum render_drift {
-	DRIFT_NONE,
-	DRIFT_FIELDS,        /* Fields differ or the object is missing: apply it. */
-	DRIFT_EXTRA_ENTRIES, /* There are extra entries, which server-side apply does not remove. */
-};
-/* Compares the desired object with the live one, which may be NULL. */
-enum render_drift render_compare(const struct render_object *desired, struct json_object *live);
-/*
- * Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert
- * DRIFT_EXTRA_ENTRIES.
- */
+/* Reports whether `live`, which may be NULL, has every field of the desired object. */
+bool render_is_applied(const struct render_object *desired, struct json_object *live);
+/* Reports whether `live` has extra entries, which server-side apply does not remove. */
+bool render_has_additions(const struct render_object *desired, struct json_object *live);
+/* Appends a JSON patch that reverts additions by replacing the pod spec, or a Service's ports. */
 void render_replace(const struct render_object *desired, struct json_object *live, struct buf *out);
 /* Reports whether the RENDER_UNMANAGED annotation is "true". */
 bool render_is_unmanaged(struct json_object *live);

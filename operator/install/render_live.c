@@ -18,13 +18,10 @@ bool render_is_unmanaged(struct json_object *live)
 	return strcmp(render_annotation(live, RENDER_UNMANAGED), "true") == 0;
 }
 
-/*
- * Returns whether `live` contains every field of `desired`. Ignores apiVersion and kind, which the
- * items of a list response can lack.
- */
-static bool covers(struct json_object *live, struct json_object *desired)
+/* Ignores apiVersion and kind, which the items of a list response can lack. */
+bool render_is_applied(const struct render_object *desired, struct json_object *live)
 {
-	json_object_object_foreach(desired, key, value)
+	json_object_object_foreach(desired->json, key, value)
 	{
 		if (strcmp(key, "apiVersion") != 0 && strcmp(key, "kind") != 0 &&
 		    !json_is_superset(kube_json_get(live, key), value))
@@ -33,25 +30,21 @@ static bool covers(struct json_object *live, struct json_object *desired)
 	return true;
 }
 
-enum render_drift render_compare(const struct render_object *desired, struct json_object *live)
+bool render_has_additions(const struct render_object *desired, struct json_object *live)
 {
-	struct json_object *have = kube_json_get(live, "spec");
-
-	if (!live || !covers(live, desired->json))
-		return DRIFT_FIELDS;
-	return json_has_extra_entries(have, kube_json_get(desired->json, "spec"))
-		       ? DRIFT_EXTRA_ENTRIES
-		       : DRIFT_NONE;
+	return json_has_extra_entries(kube_json_get(live, "spec"),
+				      kube_json_get(desired->json, "spec"));
 }
 
 void render_replace(const struct render_object *desired, struct json_object *live, struct buf *out)
 {
-	struct json_object *template =
-		kube_json_get(kube_json_get(desired->json, "spec"), "template");
-	const char *version = kube_meta_str(live, "resourceVersion");
+	struct json_object *spec = kube_json_get(desired->json, "spec");
+	struct json_object *ports = kube_json_get(spec, "ports");
 
 	json_write(out,
 		   "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
-		   "{'op':'replace','path':'/spec/template/spec','value':%p}]",
-		   version, json_object_get(kube_json_get(template, "spec")));
+		   "{'op':'replace','path':%s,'value':%p}]",
+		   kube_meta_str(live, "resourceVersion"),
+		   ports ? "/spec/ports" : "/spec/template/spec",
+		   json_object_get(ports ? ports : json_at(spec, "template", "spec")));
 }

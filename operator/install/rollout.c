@@ -9,6 +9,7 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+#include "operator/install/render.h"
 
 #define LISTED_NODES_MAX 3 /* maximum number of nodes listed in a message */
 
@@ -133,7 +134,7 @@ static struct json_object *pod_spec(struct json_object *daemonset)
 bool daemonset_uses_frrk8s(struct json_object *daemonset)
 {
 	struct json_object *container_spec =
-		json_item(kube_json_get(pod_spec(daemonset), "containers"), 0);
+		json_find(kube_json_get(pod_spec(daemonset), "containers"), "name", RENDER_SPEAKER);
 	json_object *var =
 		json_find(kube_json_get(container_spec, "env"), "name", "METALLB_BGP_TYPE");
 

@@ -73,7 +73,7 @@ static bool list_has_extra_entries(struct json_object *actual, struct json_objec
 	for (size_t i = 0; i < json_object_array_length(desired); i++) {
 		struct json_object *w = json_object_array_get_idx(desired, i);
 
-		if (json_has_extra_entries(find_superset(actual, w), w))
+		if (json_has_extra_entries(json_find(actual, "name", kube_json_str(w, "name")), w))
 			return true;
 	}
 	return false;

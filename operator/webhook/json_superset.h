@@ -15,10 +15,7 @@ struct json_object;
  * compared by position, except that lists of named entries may be reordered and have extra entries.
  */
 bool json_is_superset(struct json_object *actual, struct json_object *desired);
-/*
- * Reports whether `actual`, a superset of `desired`, has extra named list entries or resource
- * limits.
- */
+/* Reports whether `actual` has more named list entries or resource limits than `desired`. */
 bool json_has_extra_entries(struct json_object *actual, struct json_object *desired);
 
 #endif

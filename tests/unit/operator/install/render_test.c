@@ -444,11 +444,20 @@ static json_object *modified_copy(const json_object *from, const char *path, con
 	return copy;
 }
 
+enum drift { DRIFT_NONE, DRIFT_FIELDS, DRIFT_EXTRA_ENTRIES };
+
+static enum drift drift_of(const struct render_object *desired, json_object *live)
+{
+	if (render_has_additions(desired, live))
+		return DRIFT_EXTRA_ENTRIES;
+	return render_is_applied(desired, live) ? DRIFT_NONE : DRIFT_FIELDS;
+}
+
 static void test_drift(void **state)
 {
 	static const struct {
 		const char *path, *json;
-		enum render_drift want;
+		enum drift want;
 	} cases[] = {
 		{"metadata/uid", "'1'", DRIFT_NONE},
 		{"status", "{}", DRIFT_NONE},
@@ -476,13 +485,13 @@ static void test_drift(void **state)
 	render_installation(m, &default_env, &r);
 	const struct render_object *ds = &r.items[r.n - 1];
 
-	assert_int_equal(render_compare(ds, NULL), DRIFT_FIELDS);
+	assert_int_equal(drift_of(ds, NULL), DRIFT_FIELDS);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *path = xasprintf("/%s", cases[i].path);
 		json_object *live = modified_copy(ds->json, path, cases[i].json);
 
-		if (render_compare(ds, live) != cases[i].want)
-			fail_msg("%s: %d", cases[i].path, (int)render_compare(ds, live));
+		if (drift_of(ds, live) != cases[i].want)
+			fail_msg("%s: %d", cases[i].path, (int)drift_of(ds, live));
 		json_object_put(live);
 	}
 	/* The checksum is deterministic and depends on the MetalLB resource. */
