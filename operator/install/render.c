@@ -346,6 +346,7 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	if (*backend && strcmp(backend, "native") != 0)
 		render_env_var(container_spec, "METALLB_BGP_TYPE", backend);
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_VERSION, env->version);
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_IMAGE, env->image);
 	restart_for_interfaces(m, template);
 	if (m->data_plane)
 		enable_data_plane(o, container_spec);
@@ -378,6 +379,7 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 	}
 	json_object_put(speakers);
 	json_set(container_spec, "{'image':%s}", env->image);
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_IMAGE, env->image);
 	set_parsed(container_spec, "resources", m->speaker.resources);
 	return o;
 }

@@ -34,6 +34,8 @@
  */
 #define RENDER_EXCLUDE "metallb.io/exclude-interfaces"
 #define RENDER_VERSION "metallb.io/version"
+/* Annotation on the DaemonSets: the requested image, which an admission policy may rewrite. */
+#define RENDER_IMAGE "metallb.io/applied-image"
 /* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
 #define RENDER_ORIGINAL_VALUES "metallb.io/original-values"
 

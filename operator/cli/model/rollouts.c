@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/model/rollouts.h"
 
+#include <string.h>
+
 #include "operator/cli/model/workloads.h"
 #include "operator/install/render.h"
 
@@ -74,5 +76,6 @@ bool daemonset_awaits_operator(json_object *daemonset, json_object *metallb, jso
 	if (degraded && !json_is(degraded, "reason", "FRRConfigurationMissing"))
 		return true;
 	return !metallb_is_observed(metallb) ||
-	       (*image && !json_find(workload_containers(daemonset), "image", image));
+	       (*image && strcmp(render_annotation(daemonset, RENDER_IMAGE), image) != 0 &&
+		!json_find(workload_containers(daemonset), "image", image));
 }

@@ -84,9 +84,9 @@ static void note_node(struct cluster *cl, const struct doc *doc)
 char *notes_check_annotation(const char *key)
 {
 	static const char *const known[] = {
-		ANNOTATION_POOL,      ANNOTATION_IPS,      ANNOTATION_SHARING,
-		ANNOTATION_FROM_POOL, ANNOTATION_LAST_IPS, ANNOTATION_REELECT,
-		RENDER_CHECKSUM,      RENDER_VERSION,      RENDER_UNMANAGED};
+		ANNOTATION_POOL,     ANNOTATION_IPS,     ANNOTATION_SHARING, ANNOTATION_FROM_POOL,
+		ANNOTATION_LAST_IPS, ANNOTATION_REELECT, RENDER_CHECKSUM,    RENDER_VERSION,
+		RENDER_UNMANAGED,    RENDER_IMAGE};
 	const char *name = strchr(key, '/'), *suggestion = "";
 
 	if (strstr(key, "metallb.io/") != key && strstr(key, DEPRECATED_PREFIX "/") != key)

@@ -14,7 +14,7 @@
 #define DEGRADED(reason)                                                                           \
 	"{'status':{'conditions':[{'type':'Degraded', 'status':'True', 'reason':'" reason "'}]}}"
 
-/* The DaemonSet has the image "old". */
+/* The DaemonSet has the image "old", which an admission policy has substituted for "asked". */
 static void test_daemonset_awaits_operator(void **state)
 {
 	static const struct {
@@ -22,6 +22,7 @@ static void test_daemonset_awaits_operator(void **state)
 		const char *container, *metallb, *unmanaged;
 	} cases[] = {
 		{false, "{'image':'old'}", "{}"},
+		{false, "{'image':'asked'}", "{}"},
 		{true, "{'image':'new'}", "{}"},
 		{false, "{'image':'new'}", "null"},
 		{false, "{'image':'new'}", "{}", "true"},
@@ -42,7 +43,8 @@ static void test_daemonset_awaits_operator(void **state)
 			json_new("{'spec':{'containers':[%p]}}", container);
 		_cleanup_(json_putp) json_object *metallb = json_tokener_parse(cases[i].metallb);
 		_cleanup_(json_putp) json_object *daemonset =
-			json_new("{'metadata':{'annotations':{'metallb.io/unmanaged'?:%s}}, "
+			json_new("{'metadata':{'annotations':{'metallb.io/unmanaged'?:%s, "
+				 "'metallb.io/applied-image':'asked'}}, "
 				 "'spec':{'template':{'spec':{'containers':[{'image':'old'}]}}}}",
 				 cases[i].unmanaged);
 
