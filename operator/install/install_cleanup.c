@@ -41,7 +41,7 @@ static bool wait_for_withdrawal(struct install_plan *p, usec_t now, struct write
 		return true;
 	install_step(p, step, WRITER_LIST, statuses[p->n_kinds_withdrawn], NULL, NULL);
 	step->limit = 1;
-	p->on_response = on_status;
+	p->task->on_response = on_status;
 	return true;
 }
 
@@ -94,32 +94,44 @@ bool install_prune(struct install_plan *p, struct write_request *step,
 	for (size_t i = 0; i < p->n_objects; i++) {
 		const struct install_object *o = &p->objects[i];
 
-		if (strcmp(o->name, INSTALL_WEBHOOK_POLICY) == 0)
-			continue; /* not rendered from the MetalLB resource */
-		if (!is_rendered(o, wanted) && install_delete(p, step, o))
+		if (&p->tasks[o->task] == p->task && !is_rendered(o, wanted) &&
+		    install_delete(p, step, o))
 			return true;
 	}
 	return false;
 }
 
-bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)
+static bool has_speakers(struct install_plan *p)
 {
 	struct json_object *ds = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
-	struct json_object *operator_deployment =
-		install_live(p, &kube_deployments, p->options->deployment);
 
-	if (!operator_deployment)
+	return *render_annotation(ds, RENDER_CHECKSUM) && !render_is_unmanaged(ds);
+}
+
+static bool is_initialized(struct install_plan *p)
+{
+	return *render_annotation(install_live(p, &kube_deployments, p->options->deployment),
+				  INSTALL_INITIALIZED);
+}
+
+bool install_is_removed(struct install_plan *p)
+{
+	return is_initialized(p) && !has_speakers(p);
+}
+
+bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)
+{
+	if (!install_live(p, &kube_deployments, p->options->deployment))
 		return false;
-	if (!*render_annotation(operator_deployment, INSTALL_INITIALIZED)) {
+	if (!is_initialized(p)) {
 		render_default(p->ns, &step->body);
 		return install_step(p, step, WRITER_CREATE, &kube_metallbs, RENDER_NAME,
 				    "creating the default resource");
 	}
-	if (*render_annotation(ds, RENDER_CHECKSUM) && !render_is_unmanaged(ds))
+	if (has_speakers(p))
 		return remove_daemonset(p, now, step);
 	return install_prune(p, step, &(struct rendered_objects){0}) ||
-	       install_reconcile_frr(p, step, NULL) || install_prune_monitors(p, step) ||
-	       install_reconcile_deployments(p, step);
+	       install_reconcile_frr(p, step, NULL);
 }
 
 /* ---- deleting unused Prometheus monitoring objects, once after becoming leader ---- */
@@ -176,10 +188,10 @@ bool install_prune_monitors(struct install_plan *p, struct write_request *step)
 		install_step(p, step, WRITER_DELETE, obj->resource, obj->name,
 			     "deleting unused monitoring object");
 		step->uid = p->uid;
-		p->on_response = on_removed;
+		p->task->on_response = on_removed;
 	} else {
 		install_step(p, step, WRITER_LIST, obj->resource, obj->name, NULL);
-		p->on_response = on_found;
+		p->task->on_response = on_found;
 	}
 	return true;
 }

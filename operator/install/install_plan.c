@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plans the API requests ("steps") that install and update the speakers. Steps run one at a time in
- * dependency order, each planned from the result of the previous step. Updates of rendered objects
- * use the cached resourceVersion as a precondition.
+ * Plans the API requests ("steps") that install and update the speakers. The steps of a task run
+ * one at a time in dependency order, each planned from the result of the previous step. Updates of
+ * rendered objects use the cached resourceVersion as a precondition.
  */
 #include "operator/install/install_plan.h"
 
@@ -27,6 +27,21 @@ void install_plan_fini(struct install_plan *p)
 
 /* ---- watched objects ---- */
 
+static enum install_task_id task_of(const struct install_plan *p, const struct install_object *o)
+{
+	if (o->resource == &kube_deployments)
+		return str_eq(o->name, p->options->deployment) ? TASK_OPERATOR
+							       : TASK_WEBHOOK_SERVER;
+	if (str_eq(o->name, RENDER_CANARY))
+		return TASK_CANARY;
+	if (o->resource == &kube_networkpolicies)
+		return str_eq(o->name, INSTALL_POLICY) ? TASK_POLICY : TASK_WEBHOOK_POLICY;
+	if (o->resource == &kube_services || o->resource == &render_pod_monitors ||
+	    o->resource == &render_service_monitors)
+		return TASK_MONITORS;
+	return TASK_SPEAKERS;
+}
+
 struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name)
 {
@@ -34,6 +49,7 @@ struct install_object *install_plan_add(struct install_plan *p,
 
 	o->resource = resource;
 	o->name = name;
+	o->task = task_of(p, o);
 	return o;
 }
 
@@ -67,10 +83,8 @@ static bool is_foreign_policy(struct json_object *live)
 
 bool install_is_unmanaged(const struct install_object *o)
 {
-	bool is_policy =
-		o->resource == &kube_networkpolicies && strcmp(o->name, INSTALL_POLICY) == 0;
-
-	return render_is_unmanaged(o->live) || (is_policy && is_foreign_policy(o->live));
+	return render_is_unmanaged(o->live) ||
+	       (o->task == TASK_POLICY && is_foreign_policy(o->live));
 }
 
 static const char *image_in(struct json_object *pod_spec, const char *container)
@@ -97,23 +111,26 @@ bool install_step(struct install_plan *p, struct write_request *step, enum write
 	step->manager = OPERATOR_MANAGER;
 	step->force = true;
 	step->log_message = log_message;
-	p->resource = resource;
-	p->name = name ? name : "";
-	p->on_response = NULL;
+	p->task->resource = resource;
+	p->task->name = name ? name : "";
+	p->task->on_response = NULL;
 	return true;
 }
 
-void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now)
+void install_plan_done(struct install_plan *p, enum install_task_id task,
+		       const struct kube_result *result, usec_t now)
 {
-	if (p->on_response)
-		p->on_response(p, result, now);
+	p->task = &p->tasks[task];
+	if (p->task->on_response)
+		p->task->on_response(p, result, now);
 }
 
-const char *install_plan_version(struct install_plan *p)
+const char *install_plan_version(struct install_plan *p, enum install_task_id task)
 {
-	struct install_object *o = find(p, p->resource, p->name);
+	const struct install_task *t = &p->tasks[task];
+	struct install_object *o = find(p, t->resource, t->name);
 
-	if (p->resource == &kube_metallbs)
+	if (t->resource == &kube_metallbs)
 		return p->metallb ? p->metallb->obj.meta.resource_version : "";
 	return o ? kube_meta_str(o->live, "resourceVersion") : NULL;
 }
@@ -138,7 +155,7 @@ static void on_pod(struct install_plan *p, const struct kube_result *result, use
 	struct json_object *secrets = kube_json_get(spec, "imagePullSecrets");
 
 	(void)now;
-	if (!result->ok)
+	if (!result->ok || p->image) /* Another task may have been faster. */
 		return;
 	p->own_image = xstrdup(image_in(spec, RENDER_CONTAINER));
 	p->image = xstrdup(*p->options->speaker_image ? p->options->speaker_image : p->own_image);
@@ -157,7 +174,7 @@ static bool fetch_own_pod(struct install_plan *p, struct write_request *step)
 		return false;
 	}
 	install_step(p, step, WRITER_GET, &kube_pods, o->pod_name, NULL);
-	p->on_response = on_pod;
+	p->task->on_response = on_pod;
 	return true;
 }
 
@@ -174,7 +191,7 @@ static uint64_t fingerprint(struct json_object *o)
 
 static void record_write(struct install_plan *p, const struct kube_result *result, bool replaced)
 {
-	struct install_object *o = find(p, p->resource, p->name);
+	struct install_object *o = find(p, p->task->resource, p->task->name);
 
 	if (!result->ok)
 		return;
@@ -207,7 +224,7 @@ static bool apply(struct install_plan *p, struct write_request *step,
 	json_object_object_del(meta, "resourceVersion");
 	install_step(p, step, WRITER_APPLY, o->resource, o->name,
 		     o->live ? "updating" : "creating");
-	p->on_response = on_applied;
+	p->task->on_response = on_applied;
 	return true;
 }
 
@@ -231,7 +248,7 @@ static bool reconcile_object(struct install_plan *p, struct write_request *step,
 {
 	struct install_object *o = find(p, desired->resource, desired->name);
 
-	if (!o || !o->synced || install_is_unmanaged(o))
+	if (!o || &p->tasks[o->task] != p->task || !o->synced || install_is_unmanaged(o))
 		return false;
 	if (needs_apply(o, desired))
 		return apply(p, step, o, desired->json);
@@ -242,7 +259,7 @@ static bool reconcile_object(struct install_plan *p, struct write_request *step,
 	step->state_hash = hash_text(HASH_START, desired->checksum);
 	install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 		     "reverting manual additions");
-	p->on_response = on_replaced;
+	p->task->on_response = on_replaced;
 	return true;
 }
 
@@ -340,14 +357,20 @@ static bool reconcile_webhook_image(struct install_plan *p, struct write_request
 	render_image_patch(live, RENDER_WEBHOOKS, wanted, &step->body);
 	step->state_hash = p->webhook_images = hash;
 	install_step(p, step, WRITER_JSON_PATCH, &kube_deployments, name, "updating");
-	p->on_response = on_webhook_image;
+	p->task->on_response = on_webhook_image;
 	return true;
 }
 
-bool install_reconcile_deployments(struct install_plan *p, struct write_request *step)
+static bool reconcile_operator(struct install_plan *p, struct write_request *step)
+{
+	struct render_deployment d = {p->ns, p->options->deployment, RENDER_CONTAINER, "", ""};
+
+	return reconcile_deployment(p, step, &d);
+}
+
+static bool reconcile_webhook_server(struct install_plan *p, struct write_request *step)
 {
 	const struct operator_options *o = p->options;
-	struct render_deployment controller = {p->ns, o->deployment, RENDER_CONTAINER, "", ""};
 	/* The operator's environment also applies to the webhook server. */
 	struct render_deployment webhooks = {
 		.ns = p->ns,
@@ -357,9 +380,7 @@ bool install_reconcile_deployments(struct install_plan *p, struct write_request 
 		.frrk8s_namespace = o->frrk8s_namespace,
 	};
 
-	return reconcile_deployment(p, step, &controller) ||
-	       (*o->webhook_deployment &&
-		(reconcile_deployment(p, step, &webhooks) || reconcile_webhook_image(p, step)));
+	return reconcile_deployment(p, step, &webhooks) || reconcile_webhook_image(p, step);
 }
 
 /* ---- RBAC ---- */
@@ -432,20 +453,26 @@ static struct render_env environment(const struct install_plan *p)
 	};
 }
 
-static bool reconcile_all(struct install_plan *p, struct write_request *step)
+/* Applies the task's rendered objects, and deletes its others. */
+static bool reconcile_rendered(struct install_plan *p, enum install_task_id task,
+			       struct write_request *step)
 {
 	struct render_env env = environment(p);
-	struct rendered_objects r;
-	bool planned = false;
+	_cleanup_(rendered_fini) struct rendered_objects r = {0};
 
-	render_installation(p->metallb, &env, &r);
-	for (size_t i = 0; i + 1 < r.n && !planned; i++)
-		planned = reconcile_object(p, step, &r.items[i]);
-	planned = planned || install_reconcile_frr(p, step, r.items[r.n - 1].json) ||
-		  reconcile_object(p, step, &r.items[r.n - 1]) || install_prune(p, step, &r) ||
-		  install_reconcile_deployments(p, step) || install_prune_monitors(p, step);
-	rendered_fini(&r);
-	return planned;
+	if (p->metallb && task == TASK_CANARY)
+		render_canary(p->metallb, &env, &r);
+	else if (p->metallb && (task != TASK_MONITORS || env.monitors != MONITORS_NONE))
+		render_installation(p->metallb, &env, &r);
+	for (size_t i = 0; i < r.n; i++) {
+		if (task == TASK_SPEAKERS && r.items[i].resource == &kube_daemonsets &&
+		    install_reconcile_frr(p, step, r.items[i].json))
+			return true;
+		if (reconcile_object(p, step, &r.items[i]))
+			return true;
+	}
+	return install_prune(p, step, &r) ||
+	       (task == TASK_MONITORS && install_prune_monitors(p, step));
 }
 
 char *install_validate(const struct metallb *m, const struct operator_options *options)
@@ -479,40 +506,51 @@ static bool cancel_removal(struct install_plan *p, struct write_request *step)
 				NULL);
 }
 
-bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step)
+/* The steps that do not depend on the spec of the MetalLB resource. */
+static bool prepare_speakers(struct install_plan *p, struct write_request *step)
 {
-	validate_resource(p);
-	if (reconcile_webhook_policy(p, step)) /* Later steps may need the webhooks. */
-		return true;
-	if (!p->metallb)
-		return install_handle_missing_resource(p, now, step);
 	p->withdraw_at = 0;
-	if (install_annotate(p, step, &kube_deployments, p->options->deployment,
-			     INSTALL_INITIALIZED, "created") ||
-	    cancel_removal(p, step) || fetch_own_pod(p, step))
+	return install_annotate(p, step, &kube_deployments, p->options->deployment,
+				INSTALL_INITIALIZED, "created") ||
+	       cancel_removal(p, step);
+}
+
+static bool next_step(struct install_plan *p, enum install_task_id task, usec_t now,
+		      struct write_request *step)
+{
+	if (task == TASK_WEBHOOK_POLICY)
+		return reconcile_webhook_policy(p, step);
+	if (task == TASK_SPEAKERS && !p->metallb)
+		return install_handle_missing_resource(p, now, step);
+	if (task == TASK_SPEAKERS && prepare_speakers(p, step))
 		return true;
-	return !p->invalid && p->crds_attempted && reconcile_all(p, step);
+	if (p->invalid || (!p->metallb && !install_is_removed(p)))
+		return false;
+	if (p->metallb && (!p->crds_attempted || fetch_own_pod(p, step)))
+		return true;
+	if (task == TASK_OPERATOR)
+		return reconcile_operator(p, step);
+	if (task == TASK_WEBHOOK_SERVER)
+		return reconcile_webhook_server(p, step);
+	return reconcile_rendered(p, task, step);
 }
 
-static bool reconcile_canary(struct install_plan *p, struct write_request *step)
+bool install_plan_next(struct install_plan *p, enum install_task_id task, usec_t now,
+		       struct write_request *step)
 {
-	struct render_env env = environment(p);
-	struct rendered_objects r;
-	bool planned;
-
-	render_canary(p->metallb, &env, &r);
-	planned = install_prune(p, step, &r);
-	for (size_t i = 0; i < r.n && !planned; i++)
-		planned = reconcile_object(p, step, &r.items[i]);
-	rendered_fini(&r);
-	return planned;
-}
-
-bool install_plan_next_canary(struct install_plan *p, struct write_request *step)
-{
+	p->task = &p->tasks[task];
 	validate_resource(p);
-	if (!p->metallb)
-		return install_prune(p, step, &(struct rendered_objects){0});
-	return fetch_own_pod(p, step) ||
-	       (!p->invalid && p->crds_attempted && reconcile_canary(p, step));
+	bool busy = next_step(p, task, now, step);
+
+	p->task->generation = !busy && p->metallb ? p->metallb->obj.meta.generation : 0;
+	if (step->verb == WRITER_NONE || !p->metallb)
+		p->task->deadline = 0;
+	else if (!p->task->deadline)
+		p->task->deadline = now + INSTALL_TASK_DEADLINE;
+	return busy;
+}
+
+bool install_task_is_finished(const struct install_plan *p, enum install_task_id task)
+{
+	return p->tasks[task].generation == p->metallb->obj.meta.generation;
 }

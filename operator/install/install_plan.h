@@ -13,7 +13,7 @@
 #include "operator/install/rollout.h"
 #include "operator/options/options.h"
 
-#define INSTALL_OBJECTS_MAX 16
+#define INSTALL_OBJECTS_MAX 18
 #define INSTALL_EXCLUDE     "metallb-excludel2"
 #define INSTALL_FRR         "metallb-system:speaker-frr-k8s" /* ClusterRoleBinding */
 /* NetworkPolicies */
@@ -29,10 +29,36 @@
 #define INSTALL_REMOVAL       "operator"
 #define INSTALL_WITHDRAW_TIME (20 * USEC_PER_SEC)
 
+/* How long a task may keep sending requests before it is reported as failed. */
+#define INSTALL_TASK_DEADLINE (20 * USEC_PER_SEC)
+
+/* The tasks run independently, so that a step that cannot finish delays only its own task. */
+enum install_task_id {
+	TASK_SPEAKERS, /* the DaemonSet and everything that its pods need */
+	TASK_POLICY,
+	TASK_WEBHOOK_POLICY,
+	TASK_MONITORS,
+	TASK_OPERATOR,
+	TASK_WEBHOOK_SERVER,
+	TASK_CANARY,
+	TASK_COUNT,
+};
+
+struct install_plan;
+
+struct install_task {
+	void (*on_response)(struct install_plan *p, const struct kube_result *result, usec_t now);
+	const struct kube_resource *resource; /* with `name`, the target of the last step */
+	const char *name;
+	usec_t deadline;    /* when the task must have finished; 0 if it has no step to run */
+	int64_t generation; /* of the MetalLB resource when the task finished; 0 if unfinished */
+};
+
 /* A watched object. */
 struct install_object {
 	const struct kube_resource *resource;
 	const char *name;
+	enum install_task_id task;
 	bool synced;              /* The informer has synced. */
 	struct json_object *live; /* NULL if the object does not exist */
 	/*
@@ -67,9 +93,8 @@ struct install_plan {
 	char *pull_secrets;
 	char *own_image;         /* image of the operator's pod; NULL if unknown */
 	uint64_t webhook_images; /* a hash of the last requested and the resulting image */
-	void (*on_response)(struct install_plan *p, const struct kube_result *result, usec_t now);
-	const struct kube_resource *resource; /* with `name`, the target of the last step */
-	const char *name;
+	struct install_task tasks[TASK_COUNT];
+	struct install_task *task; /* the task that is planning a step or handling a response */
 	char *uid;                 /* UID of the obsolete monitor to delete, or NULL */
 	size_t n_monitors_checked; /* number of `monitor_objects` entries processed */
 	usec_t withdraw_at;        /* when speaker removal began, or 0 */
@@ -83,24 +108,24 @@ void install_plan_fini(struct install_plan *p);
 struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name);
 /*
- * Stores the next API request in `step` and returns true. Also returns true, but stores no request,
- * if the installation is waiting. Returns false if there is nothing to do.
+ * Stores the task's next API request in `step` and returns true. Also returns true, but stores no
+ * request, if the task is waiting. Returns false if there is nothing to do.
  */
-bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step);
+bool install_plan_next(struct install_plan *p, enum install_task_id task, usec_t now,
+		       struct write_request *step);
 /*
  * Repeats admission validation, because the resource may have been written without the webhook or
  * admitted by a later version. Returns the errors, which the caller frees, or NULL.
  */
 char *install_validate(const struct metallb *m, const struct operator_options *options);
-/*
- * Like install_plan_next(), for a second plan that watches only the canary's objects. The plans are
- * separate so that a rejected canary cannot delay the speakers.
- */
-bool install_plan_next_canary(struct install_plan *p, struct write_request *step);
 /* Handles the response to the last step. */
-void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now);
+void install_plan_done(struct install_plan *p, enum install_task_id task,
+		       const struct kube_result *result, usec_t now);
 /* Returns the cached resourceVersion of the last step's target; see writer_spec.version. */
-const char *install_plan_version(struct install_plan *p);
+const char *install_plan_version(struct install_plan *p, enum install_task_id task);
+/* Reports whether the task has applied the current spec of the MetalLB resource, which must exist.
+ */
+bool install_task_is_finished(const struct install_plan *p, enum install_task_id task);
 
 /* Returns a static error message if an RBAC object that speakers need is missing, else NULL. */
 const char *install_missing_rbac(struct install_plan *p);
@@ -130,8 +155,6 @@ bool install_is_unmanaged(const struct install_object *o);
 /* Deletes a watched object if the operator has created it. */
 bool install_delete(struct install_plan *p, struct write_request *step,
 		    const struct install_object *o);
-/* Reconciles the overrides on the operator's own Deployments, and the webhook server's image. */
-bool install_reconcile_deployments(struct install_plan *p, struct write_request *step);
 /*
  * Grants or revokes the speakers' RBAC permission to write FRRConfigurations. `wanted` is the
  * desired DaemonSet or NULL.
@@ -144,7 +167,10 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
  */
 bool install_handle_missing_resource(struct install_plan *p, usec_t now,
 				     struct write_request *step);
-/* Deletes the watched objects that the operator has created and that are not in `wanted`. */
+/* Reports whether the MetalLB resource, which must be missing, has existed and has no speakers
+ * left. */
+bool install_is_removed(struct install_plan *p);
+/* Deletes the current task's objects that the operator has created and that are not in `wanted`. */
 bool install_prune(struct install_plan *p, struct write_request *step,
 		   const struct rendered_objects *wanted);
 /* Deletes Prometheus monitoring objects that the current settings no longer enable. */

@@ -223,7 +223,7 @@ static void evaluate_rollout(const struct install_observed *obs, struct install_
 	}
 	if (done) {
 		st->state = INSTALL_AVAILABLE;
-		st->reason = "Available";
+		st->reason = obs->canary_failure ? INSTALL_CANARY_FAILED : "Available";
 		buf_printf(&st->message, "speaker %s is ready on %" PRId64 " nodes", obs->image,
 			   obs->rollout.desired);
 		return;
@@ -256,6 +256,8 @@ void install_evaluate(const struct install_observed *obs, struct install_status 
 	} else {
 		evaluate_rollout(obs, st);
 	}
+	if (obs->canary_failure)
+		buf_printf(&st->message, "; failed to install the canary: %s", obs->canary_failure);
 	if (*obs->note)
 		buf_printf(&st->message, "; %s", obs->note);
 }

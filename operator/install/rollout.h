@@ -49,11 +49,15 @@ bool rollout_is_done(const struct rollout *r);
 
 enum install_state { INSTALL_AVAILABLE, INSTALL_PROGRESSING, INSTALL_DEGRADED };
 
+/* The reason of the Available condition if only the canary cannot be installed. */
+#define INSTALL_CANARY_FAILED "FailedToSyncCanary"
+
 struct install_observed {
-	const char *wrong_name; /* the resource's name if it is not "metallb", else NULL */
-	const char *invalid;    /* the resource's validation error, or "" */
-	const char *failure;    /* the error of the last failed API request, or "" */
-	bool forbidden;         /* The failed request lacked RBAC permissions. */
+	const char *wrong_name;     /* the resource's name if it is not "metallb", else NULL */
+	const char *invalid;        /* the resource's validation error, or "" */
+	const char *failure;        /* why a step cannot finish, or "" */
+	bool forbidden;             /* The failed request lacked RBAC permissions. */
+	const char *canary_failure; /* why the canary cannot be installed, or NULL */
 	struct rollout rollout;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;

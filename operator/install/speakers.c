@@ -18,28 +18,36 @@
 #include "operator/install/settings.h"
 #include "operator/secrets/passwords.h"
 
-/* The queue keys of the plans. Other keys are MetalLB resource names, which have no spaces. */
-#define INSTALL_KEY     "speaker installation"
-#define CANARY_KEY      "canary installation"
 #define DEBOUNCE_DELAY  (50 * USEC_PER_MSEC) /* batches pod updates */
 #define STATUS_INTERVAL (1 * USEC_PER_SEC)
 #define RETRY_MAX       (30 * USEC_PER_SEC)
 
-/* A plan with its watches. Each part has its own queue key, and thus its own retry backoff. */
-struct install_part {
-	struct install_plan plan;
-	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
-	char *failure;  /* the error of the last step, or NULL */
-	bool forbidden; /* The failure is a 403. */
+/* The queue keys of the tasks. Other keys are MetalLB resource names, which have no spaces. */
+static const char *const task_keys[TASK_COUNT] = {
+	[TASK_SPEAKERS] = "speaker installation",
+	[TASK_POLICY] = "operator NetworkPolicy",
+	[TASK_WEBHOOK_POLICY] = "webhook server NetworkPolicy",
+	[TASK_MONITORS] = "Prometheus monitors",
+	[TASK_OPERATOR] = "operator Deployment",
+	[TASK_WEBHOOK_SERVER] = "webhook server Deployment",
+	[TASK_CANARY] = "canary installation",
+};
+
+/* The last error of an unfinished task. */
+struct failure {
+	char *text;     /* NULL if there is none */
+	bool forbidden; /* a 403 */
+	bool conflict;  /* normally ends with the next attempt */
 };
 
 struct speakers {
 	struct speakers_spec spec;
-	struct install_part main;      /* everything except the canary */
-	struct install_part canary;    /* Its failures are only a note in the status. */
+	struct install_plan plan;
+	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
+	struct failure failures[TASK_COUNT];
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
-	struct writer *writer;         /* keys: those of the plans, and MetalLB resource names */
+	struct writer *writer;         /* keys: those of the tasks, and MetalLB resource names */
 	usec_t progress_at;            /* when the rollout last made progress */
 	struct rollout progress;       /* the rollout's state at that time */
 	usec_t status_at;              /* earliest time of the next status write */
@@ -56,8 +64,8 @@ static void *decode_existence(struct json_object *o, struct err *err)
 
 void speakers_enqueue(struct speakers *s)
 {
-	writer_enqueue(s->writer, INSTALL_KEY);
-	writer_enqueue(s->writer, CANARY_KEY);
+	for (size_t i = 0; i < TASK_COUNT; i++)
+		writer_enqueue(s->writer, task_keys[i]);
 }
 
 static void on_cache_event(void *user)
@@ -67,10 +75,9 @@ static void on_cache_event(void *user)
 
 /* ---- watches ---- */
 
-static void watch(struct speakers *s, struct install_part *part,
-		  const struct kube_resource *resource, const char *name)
+static void watch(struct speakers *s, const struct kube_resource *resource, const char *name)
 {
-	size_t i = part->plan.n_objects;
+	size_t i = s->plan.n_objects;
 	struct kube_informer_spec spec = {
 		.sources = {{resource, kube_decode_json}},
 		.n_sources = 1,
@@ -81,8 +88,8 @@ static void watch(struct speakers *s, struct install_part *part,
 		.user = s,
 	};
 
-	install_plan_add(&part->plan, resource, name);
-	part->informers[i] = kube_informer_new(s->spec.client, &spec);
+	install_plan_add(&s->plan, resource, name);
+	s->informers[i] = kube_informer_new(s->spec.client, &spec);
 }
 
 static void watch_all(struct speakers *s)
@@ -106,49 +113,49 @@ static void watch_all(struct speakers *s)
 		.user = s,
 	};
 
-	watch(s, &s->main, &kube_deployments, o->deployment);
-	watch(s, &s->main, &kube_daemonsets, RENDER_SPEAKER);
-	watch(s, &s->main, &kube_configmaps, INSTALL_EXCLUDE);
-	watch(s, &s->main, &kube_networkpolicies, INSTALL_POLICY);
+	watch(s, &kube_deployments, o->deployment);
+	watch(s, &kube_daemonsets, RENDER_SPEAKER);
+	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
+	watch(s, &kube_networkpolicies, INSTALL_POLICY);
 	if (*o->webhook_deployment) {
-		watch(s, &s->main, &kube_deployments, o->webhook_deployment);
-		watch(s, &s->main, &kube_networkpolicies, INSTALL_WEBHOOK_POLICY);
+		watch(s, &kube_deployments, o->webhook_deployment);
+		watch(s, &kube_networkpolicies, INSTALL_WEBHOOK_POLICY);
 	}
-	watch(s, &s->main, &kube_serviceaccounts, o->speaker_service_account);
-	watch(s, &s->main, &kube_clusterrolebindings, INSTALL_FRR);
+	watch(s, &kube_serviceaccounts, o->speaker_service_account);
+	watch(s, &kube_clusterrolebindings, INSTALL_FRR);
 	if (o->deploy_podmonitors) {
-		watch(s, &s->main, &render_pod_monitors, "controller");
-		watch(s, &s->main, &render_pod_monitors, RENDER_SPEAKER);
+		watch(s, &render_pod_monitors, "controller");
+		watch(s, &render_pod_monitors, RENDER_SPEAKER);
 	}
 	if (o->deploy_servicemonitors) {
-		watch(s, &s->main, &kube_services, "controller-monitor-service");
-		watch(s, &s->main, &kube_services, "speaker-monitor-service");
+		watch(s, &kube_services, "controller-monitor-service");
+		watch(s, &kube_services, "speaker-monitor-service");
 		if (*o->webhook_deployment)
-			watch(s, &s->main, &kube_services, "webhook-monitor-service");
-		watch(s, &s->main, &render_service_monitors, "controller-monitor");
-		watch(s, &s->main, &render_service_monitors, "speaker-monitor");
+			watch(s, &kube_services, "webhook-monitor-service");
+		watch(s, &render_service_monitors, "controller-monitor");
+		watch(s, &render_service_monitors, "speaker-monitor");
 	}
-	watch(s, &s->canary, &kube_services, RENDER_CANARY);
-	watch(s, &s->canary, &kube_daemonsets, RENDER_CANARY);
-	watch(s, &s->canary, &kube_networkpolicies, RENDER_CANARY);
+	watch(s, &kube_services, RENDER_CANARY);
+	watch(s, &kube_daemonsets, RENDER_CANARY);
+	watch(s, &kube_networkpolicies, RENDER_CANARY);
 	s->pods = kube_informer_new(s->spec.client, &pods);
 	s->frr_crd = kube_informer_new(s->spec.client, &frr);
 }
 
-/* Stores the error of a part, or clears the error if `text` is NULL. */
-static void set_failure(struct install_part *part, const char *text)
+/* Stores the error of a task, or clears the error if `text` is NULL. */
+static void set_failure(struct failure *f, const char *text, bool forbidden)
 {
-	part->forbidden = false;
-	free(part->failure);
-	part->failure = text ? xstrdup(text) : NULL;
+	free(f->text);
+	*f = (struct failure){.text = text ? xstrdup(text) : NULL, .forbidden = forbidden};
 }
 
 static void fail(struct speakers *s, const char *text, bool forbidden)
 {
-	if (!s->main.failure || strcmp(s->main.failure, text) != 0)
+	struct failure *f = &s->failures[TASK_SPEAKERS];
+
+	if (!f->text || strcmp(f->text, text) != 0)
 		log_error("failed to reconcile speakers", "error", text, NULL);
-	set_failure(&s->main, text);
-	s->main.forbidden = forbidden;
+	set_failure(f, text, forbidden);
 }
 
 /* Reports whether the informer has synced. Stores the error of an unsynced informer, if any. */
@@ -178,34 +185,35 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
+/* Neither the canary nor a missing PodMonitor or ServiceMonitor CRD may block other objects. */
 static bool is_required(const struct install_object *o)
 {
-	return o->resource != &render_pod_monitors && o->resource != &render_service_monitors;
+	return o->task != TASK_CANARY && o->resource != &render_pod_monitors &&
+	       o->resource != &render_service_monitors;
 }
 
 bool speakers_cannot_list(const struct speakers *s)
 {
-	for (size_t i = 0; i < s->main.plan.n_objects; i++)
-		if (is_required(&s->main.plan.objects[i]) &&
-		    kube_informer_cannot_sync(s->main.informers[i]))
+	for (size_t i = 0; i < s->plan.n_objects; i++)
+		if (is_required(&s->plan.objects[i]) && kube_informer_cannot_sync(s->informers[i]))
 			return true;
 	return kube_informer_cannot_sync(s->pods) || settings_cannot_list(s->spec.settings) ||
 	       password_sync_cannot_list(s->spec.passwords);
 }
 
-/* Returns whether the required informers have synced. */
-static bool is_synced(struct speakers *s)
+/* Returns whether the required informers have synced, and the task's prerequisites exist. */
+static bool can_run(struct speakers *s, enum install_task_id task)
 {
 	const char *missing;
 
-	for (size_t i = 0; i < s->main.plan.n_objects; i++)
-		if (is_required(&s->main.plan.objects[i]) && !check_synced(s, s->main.informers[i]))
+	for (size_t i = 0; i < s->plan.n_objects; i++)
+		if (is_required(&s->plan.objects[i]) && !check_synced(s, s->informers[i]))
 			return false;
+	if (task != TASK_SPEAKERS)
+		return true;
 	if (!check_synced(s, s->pods) || !has_passwords(s))
 		return false;
-	missing = install_missing_rbac(
-		&s->main.plan); /* The manifests may be only partially applied. */
+	missing = install_missing_rbac(&s->plan); /* The manifests may be only partially applied. */
 	if (missing)
 		fail(s, missing, false);
 	return !missing;
@@ -222,26 +230,26 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 {
 	struct rollout r;
 
-	rollout_read(install_live(&s->main.plan, &kube_daemonsets, RENDER_SPEAKER), &r);
+	rollout_read(install_live(&s->plan, &kube_daemonsets, RENDER_SPEAKER), &r);
 	if (!s->progress_at || rollout_has_advanced(&s->progress, &r)) {
 		s->progress_at = now;
 		s->progress = r;
 	}
-	s->main.plan.rollout = r;
-	s->main.plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
+	s->plan.rollout = r;
+	s->plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
 }
 
-static void refresh_objects(struct speakers *s, struct install_part *part)
+static void refresh_objects(struct speakers *s)
 {
 	const struct setting *set = settings_find(s->spec.settings);
 
-	part->plan.crds_attempted = crds_were_attempted(s->spec.crds);
-	part->plan.metallb = set ? set->metallb : NULL;
-	for (size_t i = 0; i < part->plan.n_objects; i++) {
-		struct install_object *o = &part->plan.objects[i];
+	s->plan.crds_attempted = crds_were_attempted(s->spec.crds);
+	s->plan.metallb = set ? set->metallb : NULL;
+	for (size_t i = 0; i < s->plan.n_objects; i++) {
+		struct install_object *o = &s->plan.objects[i];
 
-		o->synced = kube_informer_is_synced(part->informers[i]);
-		o->live = kube_store_find_ns(kube_informer_store(part->informers[i]),
+		o->synced = kube_informer_is_synced(s->informers[i]);
+		o->live = kube_store_find_ns(kube_informer_store(s->informers[i]),
 					     o->resource->namespaced ? s->spec.ns : NULL, o->name);
 	}
 }
@@ -252,13 +260,13 @@ static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods,
 	const struct kube_store *store = kube_informer_store(s->pods);
 	size_t pos = 0;
 
-	refresh_objects(s, &s->main);
+	refresh_objects(s);
 	refresh_rollout(s, now);
-	s->main.plan.n_pods = kube_store_count(store);
-	*pods = xcalloc(s->main.plan.n_pods + 1, sizeof(**pods));
-	for (size_t i = 0; i < s->main.plan.n_pods; i++)
+	s->plan.n_pods = kube_store_count(store);
+	*pods = xcalloc(s->plan.n_pods + 1, sizeof(**pods));
+	for (size_t i = 0; i < s->plan.n_pods; i++)
 		(*pods)[i] = kube_store_next(store, &pos, NULL);
-	s->main.plan.pods = *pods;
+	s->plan.pods = *pods;
 }
 
 /* ---- status ---- */
@@ -282,24 +290,41 @@ static void emit_status_event(struct speakers *s, const struct metallb *m,
 			    buf_str(&st->message));
 }
 
-/* Returns the reason why the canary cannot be installed (borrowed), or NULL. */
-static const char *canary_error(const struct speakers *s)
+/* Returns why the task cannot finish, or NULL. The caller frees the text. */
+static char *task_error(const struct speakers *s, enum install_task_id task, usec_t now)
 {
-	for (size_t i = 0; i < s->canary.plan.n_objects; i++)
-		if (!kube_informer_is_synced(s->canary.informers[i]))
-			return kube_informer_error(s->canary.informers[i]);
-	return s->canary.failure;
+	const struct install_task *t = &s->plan.tasks[task];
+	const struct failure *f = &s->failures[task];
+	bool overdue = t->deadline && now >= t->deadline;
+
+	if (f->text && (overdue || !f->conflict))
+		return xstrdup(f->text);
+	if (!overdue)
+		return NULL;
+	return xasprintf("%s %s does not reach its desired state; check whether an admission "
+			 "policy or another controller reverts the operator's changes",
+			 t->resource->kind, t->name);
 }
 
-/* Returns a problem that does not affect the speakers' availability, or "". The caller frees it. */
-static char *note(const struct speakers *s, const struct setting *set)
+/* Returns why the canary cannot be installed, or NULL. The caller frees the text. */
+static char *canary_error(const struct speakers *s, usec_t now)
+{
+	for (size_t i = 0; s->plan.metallb->node_checks && i < s->plan.n_objects; i++) {
+		const struct install_object *o = &s->plan.objects[i];
+		const char *error = kube_informer_error(s->informers[i]);
+
+		if (o->task == TASK_CANARY && !o->synced && error)
+			return xstrdup(error);
+	}
+	return task_error(s, TASK_CANARY, now);
+}
+
+/* Returns a problem that does not affect the speakers' availability (borrowed), or "". */
+static const char *note(const struct speakers *s, const struct setting *set)
 {
 	if (*crds_error(s->spec.crds))
-		return xstrdup(crds_error(s->spec.crds));
-	if (set->metallb->node_checks && canary_error(s))
-		return xasprintf("failed to install the canary: %s", canary_error(s));
-	return xstrdup(set->has_image ? "spec.image is ignored: speakers use the operator's image"
-				      : "");
+		return crds_error(s->spec.crds);
+	return set->has_image ? "spec.image is ignored: speakers use the operator's image" : "";
 }
 
 static bool lacks_frr(const struct speakers *s, const struct metallb *m)
@@ -311,18 +336,29 @@ static bool lacks_frr(const struct speakers *s, const struct metallb *m)
 	       kube_store_count(kube_informer_store(s->frr_crd)) == 0;
 }
 
-static void evaluate_status(struct speakers *s, const struct setting *set,
+/*
+ * Evaluates the installation. Returns false if the previous status must remain, because the
+ * speakers are available but a task has neither finished nor failed.
+ */
+static bool evaluate_status(struct speakers *s, const struct setting *set, usec_t now,
 			    struct install_status *st)
 {
-	struct install_plan *p = &s->main.plan;
-	const char *failure = s->main.failure ? s->main.failure : "";
-	_cleanup_free_ char *text = note(s, set);
+	struct install_plan *p = &s->plan;
+	_cleanup_free_ char *failure = NULL;
+	_cleanup_free_ char *canary = canary_error(s, now);
+	bool forbidden = false, finished = canary || install_task_is_finished(p, TASK_CANARY);
 
+	for (enum install_task_id task = 0; task < TASK_CANARY && !failure; task++) {
+		failure = task_error(s, task, now);
+		forbidden = s->failures[task].forbidden;
+		finished &= install_task_is_finished(p, task);
+	}
 	install_evaluate(
 		&(struct install_observed){
 			.invalid = p->invalid ? p->invalid : "",
-			.failure = failure,
-			.forbidden = s->main.forbidden,
+			.failure = failure ? failure : "",
+			.forbidden = forbidden,
+			.canary_failure = canary,
 			.rollout = p->rollout,
 			.pods = p->pods,
 			.n_pods = p->n_pods,
@@ -330,10 +366,24 @@ static void evaluate_status(struct speakers *s, const struct setting *set,
 			.image = install_image_of(install_live(p, &kube_daemonsets, RENDER_SPEAKER),
 						  RENDER_SPEAKER),
 			.frr_missing = lacks_frr(s, set->metallb),
-			.note = text,
+			.note = note(s, set),
 		},
 		st);
+	if (st->state == INSTALL_AVAILABLE && !finished)
+		return false;
 	emit_status_event(s, set->metallb, st);
+	return true;
+}
+
+/* Returns when the next task becomes overdue, or USEC_NEVER. */
+static usec_t next_deadline(const struct install_plan *p, usec_t now)
+{
+	usec_t next = USEC_NEVER;
+
+	for (size_t i = 0; i < TASK_COUNT; i++)
+		if (p->tasks[i].deadline > now && p->tasks[i].deadline < next)
+			next = p->tasks[i].deadline;
+	return next;
 }
 
 static const struct setting *setting_of(const struct speakers *s, const char *name)
@@ -348,17 +398,20 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 	const struct setting *set = setting_of(s, name);
 	struct install_extra_conditions extra_conditions = {0};
 	struct install_status st;
+	bool is_known = true;
 
 	if (!set)
 		return;
 	if (set == settings_find(s->spec.settings)) {
 		s->spec.extra_conditions(s->spec.user, &extra_conditions);
-		evaluate_status(s, set, &st);
+		is_known = evaluate_status(s, set, now, &st);
+		step->requeue_at = next_deadline(&s->plan, now);
 	} else {
 		install_evaluate(&(struct install_observed){.wrong_name = set->name, .note = ""},
 				 &st);
 	}
-	if (install_patch(set->metallb, &st, &extra_conditions, clock_wall(), &step->body)) {
+	if (is_known &&
+	    install_patch(set->metallb, &st, &extra_conditions, clock_wall(), &step->body)) {
 		if (now < s->status_at) {
 			step->requeue_at = s->status_at;
 		} else {
@@ -382,44 +435,38 @@ static void enqueue_statuses(struct speakers *s)
 		writer_enqueue(s->writer, set->name);
 }
 
-static void next_step(struct speakers *s, usec_t now, struct write_request *step)
+static void next_step(struct speakers *s, enum install_task_id task, usec_t now,
+		      struct write_request *step)
 {
-	if (is_synced(s) && !install_plan_next(&s->main.plan, now, step))
-		set_failure(&s->main, NULL);
-	if (!rollout_is_done(&s->main.plan.rollout) && !s->main.plan.stalled &&
+	if (can_run(s, task) && !install_plan_next(&s->plan, task, now, step))
+		set_failure(&s->failures[task], NULL, false);
+	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled &&
 	    stall_time(s) < step->requeue_at)
 		step->requeue_at = stall_time(s);
 	enqueue_statuses(s);
 }
 
-static void next_canary_step(struct speakers *s, struct write_request *step)
+/* Returns the task that has this queue key, or TASK_COUNT for the name of a MetalLB resource. */
+static enum install_task_id task_of(const char *key)
 {
-	refresh_objects(s, &s->canary);
-	if (!install_plan_next_canary(&s->canary.plan, step))
-		set_failure(&s->canary, NULL);
-	enqueue_statuses(s);
-}
+	enum install_task_id task = 0;
 
-/* Returns the part that has this queue key, or NULL for the name of a MetalLB resource. */
-static struct install_part *part_of(struct speakers *s, const char *key)
-{
-	if (strcmp(key, INSTALL_KEY) == 0)
-		return &s->main;
-	return strcmp(key, CANARY_KEY) == 0 ? &s->canary : NULL;
+	while (task < TASK_COUNT && strcmp(key, task_keys[task]) != 0)
+		task++;
+	return task;
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct speakers *s = user;
+	enum install_task_id task = task_of(key);
 	_cleanup_free_ const struct speaker_pod **pods = NULL;
 
 	if (!settings_are_synced(s->spec.settings))
 		return; /* speakers_enqueue() is called once the settings have synced. */
 	refresh_inputs(s, &pods, now);
-	if (strcmp(key, INSTALL_KEY) == 0)
-		next_step(s, now, step);
-	else if (strcmp(key, CANARY_KEY) == 0)
-		next_canary_step(s, step);
+	if (task != TASK_COUNT)
+		next_step(s, task, now, step);
 	else
 		next_status(s, key, now, step);
 }
@@ -427,27 +474,29 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
-	struct install_part *part = part_of(user, key);
+	struct speakers *s = user;
+	enum install_task_id task = task_of(key);
 
-	if (!part)
+	if (task == TASK_COUNT)
 		return;
-	install_plan_done(&part->plan, result, clock_now());
-	if (!result->ok && result->status != 404 && result->status != 409 &&
-	    !(result->status == 422 && verb == WRITER_JSON_PATCH)) {
-		set_failure(part, result->message); /* already logged by the API writer */
-		part->forbidden = result->status == 403;
-	}
+	install_plan_done(&s->plan, task, result, clock_now());
+	if (result->ok)
+		return;
+	/* The API writer logs the error. */
+	set_failure(&s->failures[task], result->message, result->status == 403);
+	s->failures[task].conflict = result->status == 404 || result->status == 409 ||
+				     (result->status == 422 && verb == WRITER_JSON_PATCH);
 }
 
 static const char *version(void *user, const char *key)
 {
 	struct speakers *s = user;
-	struct install_part *part = part_of(s, key);
+	enum install_task_id task = task_of(key);
 	const struct setting *set;
 
-	if (part) {
-		refresh_objects(s, part);
-		return install_plan_version(&part->plan);
+	if (task != TASK_COUNT) {
+		refresh_objects(s);
+		return install_plan_version(&s->plan, task);
 	}
 	set = setting_of(s, key);
 	return set ? set->metallb->obj.meta.resource_version : "";
@@ -464,12 +513,13 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 		.user = s,
 		.may_write = spec->may_write,
 		.may_write_user = spec->user,
+		.may_discard = true,
 		.debounce = DEBOUNCE_DELAY,
 		.retry_max = RETRY_MAX,
 	};
 
 	s->spec = *spec;
-	s->main.plan = s->canary.plan = (struct install_plan){
+	s->plan = (struct install_plan){
 		.ns = spec->ns,
 		.version = metallb_version,
 		.options = spec->options,
@@ -479,21 +529,16 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 	return s;
 }
 
-static void part_fini(struct install_part *part)
-{
-	for (size_t i = 0; i < part->plan.n_objects; i++)
-		kube_informer_free(part->informers[i]);
-	install_plan_fini(&part->plan);
-	free(part->failure);
-}
-
 struct speakers *speakers_free(struct speakers *s)
 {
 	if (!s)
 		return NULL;
 	writer_free(s->writer);
-	part_fini(&s->main);
-	part_fini(&s->canary);
+	for (size_t i = 0; i < s->plan.n_objects; i++)
+		kube_informer_free(s->informers[i]);
+	for (size_t i = 0; i < TASK_COUNT; i++)
+		free(s->failures[i].text);
+	install_plan_fini(&s->plan);
 	kube_informer_free(s->pods);
 	kube_informer_free(s->frr_crd);
 	free(s->last_event_reason);

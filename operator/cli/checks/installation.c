@@ -385,6 +385,9 @@ void check_rollout(struct checker *ck)
 			check_report(ck, WAIT, NULL,
 				     "the operator has not applied the spec of MetalLB %s yet",
 				     name);
+		else if ((c = metallb_canary_failure(o)))
+			check_report(ck, WARN, NULL, "MetalLB %s is only partially applied: %s",
+				     name, kube_json_str(c, "message"));
 		else
 			check_report(ck, OK, NULL, "MetalLB %s is healthy", name);
 	}

@@ -5,6 +5,7 @@
 
 #include "operator/cli/model/workloads.h"
 #include "operator/install/render.h"
+#include "operator/install/rollout.h"
 
 static bool has_old_pods(json_object *deployment)
 {
@@ -50,6 +51,11 @@ bool metallb_is_observed(json_object *metallb)
 	       json_int_at(metallb, "metadata", "generation");
 }
 
+json_object *metallb_canary_failure(json_object *metallb)
+{
+	return json_find(json_at(metallb, "status", "conditions"), "reason", INSTALL_CANARY_FAILED);
+}
+
 /* Returns the image that an operator pod deploys, or "" if the pod's spec does not show it. */
 static const char *speaker_image(json_object *pod)
 {
@@ -69,13 +75,15 @@ bool daemonset_awaits_operator(json_object *daemonset, json_object *metallb, jso
 	json_object *degraded = json_true_condition(metallb, "Degraded");
 	const char *image = speaker_image(leader);
 
-	if (!daemonset || !metallb || render_is_unmanaged(daemonset) ||
-	    !workload_flag(leader, "manage-speakers", true))
+	if (!daemonset || !metallb || !workload_flag(leader, "manage-speakers", true))
 		return false;
 	/* The operator reports a missing frr-k8s only after a complete rollout. */
 	if (degraded && !json_is(degraded, "reason", "FRRConfigurationMissing"))
 		return true;
-	return !metallb_is_observed(metallb) ||
-	       (*image && strcmp(render_annotation(daemonset, RENDER_IMAGE), image) != 0 &&
-		!json_find(workload_containers(daemonset), "image", image));
+	if (!metallb_is_observed(metallb) || json_true_condition(metallb, "Progressing") ||
+	    metallb_canary_failure(metallb))
+		return true;
+	return *image && !render_is_unmanaged(daemonset) &&
+	       strcmp(render_annotation(daemonset, RENDER_IMAGE), image) != 0 &&
+	       !json_find(workload_containers(daemonset), "image", image);
 }

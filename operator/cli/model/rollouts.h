@@ -22,6 +22,8 @@ json_object *deployment_failure(json_object *deployment);
 
 /* Returns whether the conditions of the MetalLB resource refer to its current spec. */
 bool metallb_is_observed(json_object *metallb);
+/* Returns the condition which reports that the operator cannot install the canary, or NULL. */
+json_object *metallb_canary_failure(json_object *metallb);
 /*
  * Returns whether the operator's pod `leader` has yet to apply its image or the MetalLB resource to
  * the DaemonSet. Until then, the DaemonSet's status describes the previous version as up to date.

@@ -251,7 +251,7 @@ static bool poll_operator(struct api_client *c, const char *ns, const struct sna
 		buf_add_str(state, "waiting for a ready operator pod to renew the leader Lease");
 	} else if (daemonset_awaits_operator(s->speakers, s->metallb, pod) ||
 		   daemonset_awaits_operator(s->canary, s->metallb, pod)) {
-		buf_add_str(state, "waiting for the operator to update the DaemonSets");
+		buf_add_str(state, "waiting for the operator to apply its image and settings");
 		add_conditions(s, state);
 	}
 	return true;

@@ -11,8 +11,9 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/rollouts.h"
 
-#define DEGRADED(reason)                                                                           \
-	"{'status':{'conditions':[{'type':'Degraded', 'status':'True', 'reason':'" reason "'}]}}"
+#define CONDITION(type, reason)                                                                    \
+	"{'status':{'conditions':[{'type':'" type "', 'status':'True', 'reason':'" reason "'}]}}"
+#define DEGRADED(reason) CONDITION("Degraded", reason)
 
 /* The DaemonSet has the image "old", which an admission policy has substituted for "asked". */
 static void test_daemonset_awaits_operator(void **state)
@@ -34,6 +35,10 @@ static void test_daemonset_awaits_operator(void **state)
 		{true, "{'image':'old'}", "{'metadata':{'generation':2}}"},
 		{true, "{'image':'old'}", DEGRADED("InvalidSpec")},
 		{false, "{'image':'old'}", DEGRADED("FRRConfigurationMissing")},
+		{true, "{'image':'old'}", DEGRADED("Forbidden"), "true"},
+		{true, "{'image':'old'}", CONDITION("Progressing", "Progressing")},
+		{true, "{'image':'old'}", CONDITION("Available", "FailedToSyncCanary")},
+		{false, "{'image':'old'}", CONDITION("Available", "Available")},
 	};
 
 	(void)state;
