@@ -69,6 +69,10 @@ static void on_readyz(struct serve_request *r, void *user)
 	else if (p->leader && !p->webhook && leader_cannot_install(p->leader))
 		/* A replica that serves the webhooks stays ready, since lists may need them. */
 		serve_reply_text(r, 503, "cannot list a kind that installing the speakers needs\n");
+	else if ((p->webhook && webhook_lacks_issuer(p->webhook)) ||
+		 (p->webhook_manager && webhook_manager_lacks_issuer(p->webhook_manager)))
+		/* The leader may have its webhooks disabled, so the rollout must replace it. */
+		serve_reply_text(r, 200, "ok, but the leader has issued no webhook certificate\n");
 	else if (p->webhook && !webhook_is_ready(p->webhook))
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
 	else if (p->webhook_manager && !webhook_manager_server_was_ready(p->webhook_manager))

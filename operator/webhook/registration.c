@@ -26,6 +26,8 @@
  * the Deployments, and fails if the operator was faster.
  */
 #define INSTALLER_TIMEOUT (60 * USEC_PER_SEC)
+/* How long a standby waits for the leader to issue a certificate. */
+#define ISSUER_TIMEOUT (10 * USEC_PER_SEC)
 
 /* ---- trusted CA bundle ---- */
 
@@ -68,6 +70,8 @@ bool registration_observe(struct registration *r, const struct registration_inpu
 		r->started_at = in->now;
 	r->configuration_seen |= in->configuration != NULL;
 	r->server_was_ready |= json_int_at(in->server, "status", "readyReplicas") > 0;
+	r->lacks_issuer = in->lacks_certificate && !in->is_leader &&
+			  in->now - r->started_at >= ISSUER_TIMEOUT;
 	return update_trusted_bundle(r, in);
 }
 

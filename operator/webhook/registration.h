@@ -24,8 +24,9 @@ struct registration_input {
 	struct json_object *configuration; /* WEBHOOK_CONFIGURATION */
 	struct json_object *crd;           /* WEBHOOK_CRD */
 	struct json_object *server;        /* the Deployment options->server */
-	const char *ca_bundle; /* PEM, "" if it is injected externally, or NULL if not ready */
-	bool has_endpoint;     /* The webhook Service has a ready endpoint. */
+	const char *ca_bundle;  /* PEM, "" if it is injected externally, or NULL if not ready */
+	bool has_endpoint;      /* The webhook Service has a ready endpoint. */
+	bool lacks_certificate; /* see webhook_certs_are_missing() */
 	bool is_leader;
 	usec_t now;
 };
@@ -41,6 +42,7 @@ struct registration {
 	 */
 	bool unregistering, established;
 	bool server_was_ready;    /* the webhook Deployment has had a ready pod since startup */
+	bool lacks_issuer;        /* This standby has waited in vain for a certificate. */
 	bool configuration_seen;  /* the configuration has existed since startup */
 	usec_t started_at;        /* time of the first observation */
 	usec_t owner_poll_at;     /* earliest time to fetch the owner again */

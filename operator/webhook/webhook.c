@@ -344,6 +344,11 @@ bool webhook_is_ready(const struct webhook *w)
 	return serve_has_certificate(w->serve) && webhook_store_is_synced(w->store);
 }
 
+bool webhook_lacks_issuer(const struct webhook *w)
+{
+	return webhook_manager_lacks_issuer(w->manager);
+}
+
 void webhook_set_backend(struct webhook *w, enum bgp_backend backend)
 {
 	if (w->options.backend == backend)

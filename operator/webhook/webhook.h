@@ -59,6 +59,8 @@ struct webhook *webhook_new(struct ev_loop *loop, const struct webhook_options *
 struct webhook *webhook_free(struct webhook *w);
 /* Reports whether the caches are synced and a certificate is loaded. Used for /readyz. */
 bool webhook_is_ready(const struct webhook *w);
+/* Reports whether this replica is a standby whose leader issues no certificate. */
+bool webhook_lacks_issuer(const struct webhook *w);
 /* Sets the BGP backend whose restrictions admission enforces. */
 void webhook_set_backend(struct webhook *w, enum bgp_backend backend);
 /*

@@ -308,6 +308,11 @@ bool webhook_certs_are_loaded(const struct webhook_certs *c)
 	return c->certdir || c->current.tls_crt;
 }
 
+bool webhook_certs_are_missing(const struct webhook_certs *c)
+{
+	return !webhook_certs_are_loaded(c) && kube_informer_is_synced(c->informer);
+}
+
 const char *webhook_certs_bundle(const struct webhook_certs *c)
 {
 	const char *text = c->certdir ? c->admin_ca : c->current.ca_crt;

@@ -34,6 +34,8 @@ void webhook_certs_set_leader(struct webhook_certs *c, bool is_leader);
 void webhook_certs_enqueue(struct webhook_certs *c);
 /* Reports whether a usable certificate is loaded. Always true with disable_cert_rotation. */
 bool webhook_certs_are_loaded(const struct webhook_certs *c);
+/* Reports whether the Secret is known to be absent or unusable, and no certificate is loaded. */
+bool webhook_certs_are_missing(const struct webhook_certs *c);
 /* Returns the borrowed PEM CA bundle, or "" if none is loaded or the user provided none. */
 const char *webhook_certs_bundle(const struct webhook_certs *c);
 

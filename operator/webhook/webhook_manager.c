@@ -90,6 +90,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		.server = server(mgr),
 		.ca_bundle = get_bundle(mgr),
 		.has_endpoint = has_ready_endpoint(mgr),
+		.lacks_certificate = webhook_certs_are_missing(mgr->certs),
 		.is_leader = mgr->is_leader && o->may_write(o->user),
 		.now = now,
 	};
@@ -234,6 +235,11 @@ void webhook_manager_set_leader(struct webhook_manager *mgr, bool is_leader)
 bool webhook_manager_server_was_ready(const struct webhook_manager *mgr)
 {
 	return mgr->state.server_was_ready;
+}
+
+bool webhook_manager_lacks_issuer(const struct webhook_manager *mgr)
+{
+	return mgr->state.lacks_issuer;
 }
 
 void webhook_manager_stop(struct webhook_manager *mgr, void (*stopped)(void *user), void *user)

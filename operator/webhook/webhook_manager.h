@@ -37,6 +37,8 @@ struct webhook_manager *webhook_manager_free(struct webhook_manager *mgr);
 void webhook_manager_set_leader(struct webhook_manager *mgr, bool is_leader);
 /* Returns whether the Deployment options->server has had a ready pod since startup. */
 bool webhook_manager_server_was_ready(const struct webhook_manager *mgr);
+/* Returns whether this replica is a standby whose leader issues no certificate. */
+bool webhook_manager_lacks_issuer(const struct webhook_manager *mgr);
 /*
  * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to
  * 0. Then calls `stopped` once.

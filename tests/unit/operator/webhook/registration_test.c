@@ -549,6 +549,29 @@ static void test_server_was_ready(void **state)
 	assert_true(f->state.server_was_ready);
 }
 
+static void test_lacks_issuer(void **state)
+{
+	struct fixture *f = *state;
+
+	f->in.ca_bundle = NULL;
+	f->in.is_leader = false;
+	f->in.lacks_certificate = true;
+	run_after(f, 0);
+	run_after(f, 10 * SECOND - 1);
+	assert_false(f->state.lacks_issuer);
+	run_after(f, 1);
+	assert_true(f->state.lacks_issuer);
+
+	f->in.is_leader = true; /* A leader that cannot write the Secret stays unready. */
+	run_after(f, SECOND);
+	assert_false(f->state.lacks_issuer);
+
+	f->in.is_leader = false; /* The leader was only slow, or the Secret cannot be read. */
+	f->in.lacks_certificate = false;
+	run_after(f, SECOND);
+	assert_false(f->state.lacks_issuer);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -576,6 +599,7 @@ int main(void)
 		TEST(test_shutdown),
 		TEST(test_trusted_bundle),
 		TEST(test_server_was_ready),
+		TEST(test_lacks_issuer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
