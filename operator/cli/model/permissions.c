@@ -53,6 +53,13 @@ static json_object *find_role(const struct expansion *ex, const char *kind, cons
 	return NULL;
 }
 
+/* Returns whether `name` is the webhook server's, and the installation has none. */
+static bool is_not_installed(const struct expansion *ex, const char *name)
+{
+	return ex->names && strcmp(name, "webhook-server") == 0 &&
+	       !*kube_json_str(ex->names, "deployments/webhook-server");
+}
+
 static void add_permission(struct expansion *ex, const char *account, const char *ns,
 			   const char *group, const char *resource, const char *verb,
 			   const char *name)
@@ -60,6 +67,8 @@ static void add_permission(struct expansion *ex, const char *account, const char
 	const char *slash = strchr(resource, '/');
 	_cleanup_free_ char *plain = xstrndup(resource, strcspn(resource, "/"));
 
+	if (is_not_installed(ex, account) || is_not_installed(ex, name))
+		return;
 	json_append(ex->out,
 		    "{'account':%s, 'verb':%s, 'group':%s, 'resource':%s, 'subresource':%s, "
 		    "'name':%s, 'namespace':%s}",
