@@ -1,6 +1,6 @@
 {{- include "metallb.defaults" . }}
 {{- $c := .Values.controller }}
-{{- if ne $c.webhookMode "disabled" }}
+{{- if and $c.enabled (ne $c.webhookMode "disabled") }}
 # The operator adds the webhooks once the server is ready.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
