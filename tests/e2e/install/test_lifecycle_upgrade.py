@@ -17,6 +17,7 @@ from tests.e2e.install.metallb_resource import (
     conditions, operator_rolled_out, speaker_daemonset, speakers_rolled_out, true_condition, wait_available,
 )
 from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
+from tests.e2e.monitoring.prometheus import monitor_crd
 from tests.support.bgp.routers import ignore_transient_unreachable
 
 pytestmark = pytest.mark.full
@@ -61,20 +62,6 @@ def wait_upgraded(cluster, image, timeout=180):
     cluster.wait_for(lambda: operator_rolled_out(cluster), timeout, f"operators running {image}")
     cluster.wait_for(lambda: image_of(cluster) == image and speakers_rolled_out(cluster), timeout, f"speakers running {image}")
     wait_available(cluster)
-
-
-def monitor_crd(kind):
-    """Returns a minimal Prometheus Operator CRD."""
-    plural = kind.lower() + "s"
-    schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
-    names = {"kind": kind, "listKind": kind + "List", "plural": plural, "singular": kind.lower()}
-    return {
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": f"{plural}.monitoring.coreos.com"},
-        "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced", "names": names, "versions": [version]},
-    }
 
 
 @pytest.fixture(scope="module")

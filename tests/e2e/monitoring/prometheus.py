@@ -42,6 +42,20 @@ def scrape_config(cluster, monitor):
     }
 
 
+def monitor_crd(kind):
+    """Returns a minimal Prometheus Operator CRD."""
+    plural = kind.lower() + "s"
+    schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
+    names = {"kind": kind, "listKind": kind + "List", "plural": plural, "singular": kind.lower()}
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": f"{plural}.monitoring.coreos.com"},
+        "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced", "names": names, "versions": [version]},
+    }
+
+
 def shipped():
     """Returns the spec of the PrometheusRule and the PodMonitors of config/monitoring."""
     rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]
