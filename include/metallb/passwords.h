@@ -16,6 +16,12 @@
 #define PASSWORDS_KEY  "password"
 
 /*
+ * Reports whether a Secret can have this name. The functions below ignore other references, because
+ * one invalid key would make the API server reject the whole copy.
+ */
+bool passwords_is_secret_name(const char *name);
+
+/*
  * Builds the merge patch that syncs `copy`, the speakers' password Secret, with objs->peers and
  * objs->secrets, or the object to create if `copy` is NULL. Returns false if no change is needed.
  */

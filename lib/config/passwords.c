@@ -12,6 +12,7 @@
 
 #include "metallb/arena.h"
 #include "metallb/json.h"
+#include "metallb/labels.h"
 
 /*
  * Copied values are truncated to this many bytes. The limit is above TCP MD5's maximum of 80 bytes,
@@ -35,6 +36,11 @@ const struct secret *passwords_find_secret(const struct objects *objs, const cha
 	return NULL;
 }
 
+bool passwords_is_secret_name(const char *name)
+{
+	return label_check_subdomain(name, strlen(name));
+}
+
 /* Reports whether any of the first n peers references the Secret. */
 static bool is_referenced(const struct objects *objs, size_t n, const char *secret)
 {
@@ -50,7 +56,8 @@ static void pack(const struct secret *s, struct buf *value)
 		s && strcmp(s->type, PASSWORDS_TYPE) == 0 ? find_item(s, PASSWORDS_KEY) : NULL;
 
 	buf_clear(value);
-	buf_add_str(value, s ? s->type : "");
+	if (s) /* The API server accepts any text as a type. */
+		buf_add(value, s->type, MIN(strcspn(s->type, "\n"), LEN_MAX));
 	if (!password)
 		return;
 	buf_add_char(value, '\n');
@@ -66,7 +73,7 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 		const char *name = objs->peers[i]->password_secret_name;
 		const struct secret_item *existing = find_item(copy, name);
 
-		if (!*name || is_referenced(objs, i, name))
+		if (!passwords_is_secret_name(name) || is_referenced(objs, i, name))
 			continue;
 		pack(passwords_find_secret(objs, name), &value);
 		if (existing && existing->len == value.len &&
@@ -92,7 +99,7 @@ bool passwords_are_copied(const struct objects *objs, const struct secret *copy)
 	for (size_t i = 0; i < objs->n_peers; i++) {
 		const char *name = objs->peers[i]->password_secret_name;
 
-		if (*name && !find_item(copy, name))
+		if (passwords_is_secret_name(name) && !find_item(copy, name))
 			return false;
 	}
 	return true;

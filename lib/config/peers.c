@@ -112,6 +112,11 @@ static bool check_references(struct build *b, const struct bgppeer *p, struct co
 	if (*p->password && *p->password_secret_name)
 		return build_reject(b, &p->obj, "spec.passwordSecret",
 				    "password and passwordSecret are mutually exclusive");
+	if (*p->password_secret_name && !passwords_is_secret_name(p->password_secret_name))
+		return build_reject(b, &p->obj, "spec.passwordSecret.name",
+				    "\"%s\" is not a valid Secret name; use a lowercase DNS "
+				    "subdomain, without the namespace",
+				    p->password_secret_name);
 	if (*p->password_secret_name && !b->opt->secret_passthrough && !check_secret(b, p, out)) {
 		if (!retained)
 			return false;

@@ -900,6 +900,11 @@
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, password: one, passwordSecret: {name: two}}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, password: one}
   message: 'spec.passwordSecret: password and passwordSecret are mutually exclusive'
+- id: peer-secret-name
+  kind: BGPPeer
+  bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {name: metallb-system/tor}}
+  good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1}
+  message: 'spec.passwordSecret.name: "metallb-system/tor" is not a valid Secret name'
 - id: peer-echo-6
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, bfdProfile: echo}

@@ -226,6 +226,43 @@ static void test_long_passwords_are_truncated(void **state)
 	}
 }
 
+static void test_impossible_names_are_ignored(void **state)
+{
+	_cleanup_free_ char *too_long = xasprintf("%0254d", 0);
+	const char *const names[] = {"ns/tor", "${SECRET}", "tor ", "..", "..data", too_long};
+	struct bgppeer peer = {0};
+	const struct bgppeer *list = &peer;
+	struct objects objs = {.peers = &list, .n_peers = 1};
+	_cleanup_(buf_fini) struct buf patch = {0};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		peer.password_secret_name = names[i];
+		assert_false(passwords_patch(&objs, NULL, &patch));
+		assert_true(passwords_are_copied(&objs, NULL));
+	}
+	peer.password_secret_name = too_long + 1;
+	assert_true(passwords_patch(&objs, NULL, &patch));
+}
+
+static void test_types_are_truncated(void **state)
+{
+	struct fixture *f = *state;
+	_cleanup_free_ char *too_long = xasprintf("%0129d", 0);
+	const char *const cases[][2] = {{too_long, too_long + 1}, {LOGIN "\npassword", LOGIN}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		const struct secret source = {.obj.meta.name = "tor-a", .type = cases[i][0]};
+		const struct secret *list = &source;
+		struct objects objs = {
+			.peers = f->peers, .n_peers = 1, .secrets = &list, .n_secrets = 1};
+		struct secret *copy = copied(&objs, NULL);
+
+		assert_string_equal((const char *)copy->items[0].value, cases[i][1]);
+		api_object_free(&copy->obj);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -236,6 +273,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_each_peer_waits_for_its_secret, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_long_passwords_are_truncated, setup, teardown),
+		cmocka_unit_test(test_impossible_names_are_ignored),
+		cmocka_unit_test_setup_teardown(test_types_are_truncated, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,13 +136,13 @@ objects:
   secret s: {type: kubernetes.io/basic-auth, data: {a: eA==, password: cHc=}}
   peer a: &peer {myASN: 1, peerASN: 2, interface: x, passwordSecret: {name: s, namespace: ns}}
   peer b: {<<: *peer, password: pw}
-  peer c: {<<: *peer, passwordSecret: {name: s-}}
+  peer c: {<<: *peer, passwordSecret: {name: s-n}}
   peer d: {<<: *peer, passwordSecret: {name: s-nul}}
   peer e: {<<: *peer, passwordSecret: {name: s-opaque}}
   peer f: {<<: *peer, passwordSecret: {name: s-other}}
 findings: |
   error peer b spec.passwordSecret password and passwordSecret are mutually exclusive
-  transient peer c spec.passwordSecret Secret s- not found
+  transient peer c spec.passwordSecret Secret s-n not found
   strict peer d spec.passwordSecret the password in Secret s-nul contains a NUL byte
   error peer e spec.passwordSecret Secret s-opaque is of type Opaque, not kubernetes.io/basic-auth
   error peer f spec.passwordSecret Secret s-other has no key "password"
