@@ -12,6 +12,8 @@
 
 #include "metallb/arena.h"
 
+#define BGP_COMMUNITIES_MAX 256 /* per route, standard plus large; fits in one UPDATE */
+
 struct json_object;
 
 /* A standard (RFC 1997) or large (RFC 8092) community. */

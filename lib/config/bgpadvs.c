@@ -38,6 +38,10 @@ static bool check_adv(struct build *b, const struct bgpadvertisement *in)
 {
 	const struct api_object *o = &in->obj;
 
+	if (in->communities.n > BGP_COMMUNITIES_MAX)
+		return build_reject_strict(b, o, "spec.communities",
+					   "has %zu entries, but a route can have at most %d",
+					   in->communities.n, BGP_COMMUNITIES_MAX);
 	return check_duplicates(b, o, "spec.ipAddressPools", &in->pools) &&
 	       check_duplicates(b, o, "spec.communities", &in->communities) &&
 	       check_duplicates(b, o, "spec.peers", &in->peers) &&

@@ -179,6 +179,13 @@ bool check_selectors(struct build *b, const struct api_object *obj, const char *
 /* Records an error and returns false if the list contains a duplicate. */
 bool check_duplicates(struct build *b, const struct api_object *obj, const char *field,
 		      const struct strs *s);
+/*
+ * Records an error and returns false if the name of an interface or namespace is longer than any
+ * that can exist. Such names are copied into status objects and FRRConfigurations, whose size limit
+ * all objects share.
+ */
+bool check_name_length(struct build *b, const struct api_object *obj, const char *field,
+		       const char *name);
 /* Returns a lookup key for a selector list, allocated in `a`. Equal lists have equal keys. */
 const char *selectors_key(const struct selectors *s, struct arena *a);
 

@@ -34,6 +34,9 @@ static bool check_l2adv(struct build *b, const struct l2advertisement *in)
 {
 	const struct api_object *o = &in->obj;
 
+	for (size_t i = 0; i < in->interfaces.n; i++)
+		if (!check_name_length(b, o, "spec.interfaces", in->interfaces.items[i]))
+			return false;
 	return check_duplicates(b, o, "spec.ipAddressPools", &in->pools) &&
 	       check_selectors(b, o, "spec.ipAddressPoolSelectors", &in->pool_selectors) &&
 	       check_selectors(b, o, "spec.nodeSelectors", &in->node_selectors) &&

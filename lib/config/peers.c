@@ -23,6 +23,14 @@ static bool parse_addresses(struct build *b, const struct bgppeer *p, struct con
 	       parse_address(b, p, "spec.sourceAddress", p->source_address, &out->source_address);
 }
 
+static bool check_names(struct build *b, const struct bgppeer *p)
+{
+	return check_name_length(b, &p->obj, "spec.interface", p->interface) &&
+	       check_name_length(b, &p->obj, "spec.vrf", p->vrf) &&
+	       check_name_length(b, &p->obj, "spec.passwordSecret.namespace",
+				 p->password_secret_namespace);
+}
+
 /* If only one of holdTime and keepaliveTime is set, derives the other at a ratio of 3:1. */
 static void derive_timers(const struct bgppeer *p, struct config_peer *out)
 {
@@ -160,7 +168,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 					   "the frr-k8s backends do not support TTL security; "
 					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
-	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) ||
+	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) || !check_names(b, p) ||
 	    !check_values(b, p, out) ||
 	    !check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||
 	    !check_references(b, p, out))

@@ -79,6 +79,17 @@ bool check_duplicates(struct build *b, const struct api_object *obj, const char 
 	return true;
 }
 
+bool check_name_length(struct build *b, const struct api_object *obj, const char *field,
+		       const char *name)
+{
+	const size_t max = 127; /* Linux's limit for an alternative interface name */
+
+	if (strlen(name) > max)
+		return build_reject_strict(b, obj, field, "\"%.16s...\" is longer than %zu bytes",
+					   name, max);
+	return true;
+}
+
 static bool check_exprs(struct build *b, const struct api_object *obj, const char *field,
 			const struct selector *s)
 {

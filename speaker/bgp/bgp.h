@@ -24,12 +24,11 @@
 #include "metallb/err.h"
 #include "metallb/ip.h"
 
-#define BGP_PEERS_MAX       1024
-#define BGP_ROUTES_MAX      1000000 /* per peer */
-#define BGP_COMMUNITIES_MAX 256     /* per route, standard plus large; fits in one UPDATE */
-#define BGP_TTL_MAX         255
-#define BGP_TEXT_MAX        320
-#define BGP_SHUTDOWN_MAX    255 /* bytes of shutdown communication (RFC 9003) */
+#define BGP_PEERS_MAX    1024
+#define BGP_ROUTES_MAX   1000000 /* per peer */
+#define BGP_TTL_MAX      255
+#define BGP_TEXT_MAX     320
+#define BGP_SHUTDOWN_MAX 255 /* bytes of shutdown communication (RFC 9003) */
 
 #define BGP_FAMILY_V4 1u
 #define BGP_FAMILY_V6 2u

@@ -905,6 +905,30 @@
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {name: metallb-system/tor}}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1}
   message: 'spec.passwordSecret.name: "metallb-system/tor" is not a valid Secret name'
+- id: peer-interface-length
+  kind: BGPPeer
+  bad:
+    {myASN: 64512, peerASN: 64513,
+     interface: &128-bytes nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn}
+  good:
+    {myASN: 64512, peerASN: 64513,
+     interface: &127-bytes nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn}
+  message: 'spec.interface: "nnnnnnnnnnnnnnnn..." is longer than 127 bytes'
+- id: peer-vrf-length
+  kind: BGPPeer
+  bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, vrf: *128-bytes}
+  good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, vrf: *127-bytes}
+  message: 'spec.vrf: "n'
+- id: peer-secret-namespace-length
+  kind: BGPPeer
+  bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {namespace: *128-bytes}}
+  good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {namespace: *127-bytes}}
+  message: 'spec.passwordSecret.namespace: "n'
+- id: l2-interface-length
+  kind: L2Advertisement
+  bad: {interfaces: [eth0, *128-bytes]}
+  good: {interfaces: [eth0, *127-bytes]}
+  message: 'spec.interfaces: "n'
 - id: peer-echo-6
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, bfdProfile: echo}
