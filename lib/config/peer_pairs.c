@@ -21,8 +21,9 @@ static bool share_node(const struct build *b, const struct peer_build *x,
 	return b->nodes.n_nodes == 0 || node_sets_intersect(b, x->nodes, y->nodes);
 }
 
-static bool check_pair(struct build *b, const struct bgppeer *old, const struct bgppeer *p)
+static bool check_pair(struct build *b, const struct peer_build *x, const struct peer_build *y)
 {
+	const struct bgppeer *old = x->in, *p = y->in;
 	bool same_vrf = strcmp(old->vrf, p->vrf) == 0;
 
 	if (strcmp(old->router_id, p->router_id) != 0)
@@ -30,7 +31,8 @@ static bool check_pair(struct build *b, const struct bgppeer *old, const struct 
 				    "differs from that of BGPPeer %s, which runs on the same "
 				    "nodes; frr-k8s requires the same value",
 				    old->obj.meta.name);
-	if (same_vrf && strcmp(neighbor(old), neighbor(p)) == 0)
+	if (same_vrf && ip_eq(&x->out->address, &y->out->address) &&
+	    strcmp(old->interface, p->interface) == 0)
 		return build_reject(b, &p->obj, "spec.peerAddress",
 				    "BGPPeer %s has a session with %s on the same nodes; frr-k8s "
 				    "allows only one session per neighbor",
@@ -99,7 +101,7 @@ static void check_against(struct build *b, struct peer_build *old, struct peer_b
 	if (b->opt->backend != BACKEND_FRR_K8S)
 		check_duplicate(b, old, p);
 	else
-		p->rejected = share_node(b, old, p) && !check_pair(b, old->in, p->in);
+		p->rejected = share_node(b, old, p) && !check_pair(b, old, p);
 }
 
 void check_peer_pairs(struct build *b)

@@ -214,6 +214,14 @@ config: |
   peer g interface=eth1
   peer h interface=eth10
 ---
+name: frr-k8s gets no neighbor twice, however its address is spelled
+options: {backend: frr-k8s}
+objects:
+  peer a: {myASN: 1, peerASN: 2, peerAddress: "2001:db8::1"}
+  peer b: {myASN: 1, peerASN: 2, peerAddress: "2001:DB8:0::1"}
+findings: |
+  error peer b spec.peerAddress BGPPeer a has a session with 2001:DB8:0::1 on the same nodes; frr-k8s allows only one session per neighbor
+---
 name: the restrictions of frr-k8s apply per node
 options: {backend: frr-k8s}
 objects:
