@@ -50,7 +50,7 @@ extern const struct dataplane_feature_info {
 /*
  * Appends an item to `errors`, a JSON array in the form of status.errors. `kind` and `name`
  * identify the invalid object, and are "" for other errors. `fmt` is a printf format for the
- * message. Returns the item (borrowed).
+ * message, which is truncated to 1 KiB. Returns the item (borrowed).
  */
 json_object *config_state_add_error(json_object *errors, const char *kind, const char *name,
 				    const char *fmt, ...) __attribute__((format(printf, 4, 5)));

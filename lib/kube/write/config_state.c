@@ -14,6 +14,7 @@
 #include "metallb/xalloc.h"
 
 #define STATE_ERRORS_MAX 8192u
+#define MESSAGE_MAX      1024u /* An error that quotes a long value must not displace the others. */
 
 struct config_state {
 	struct config_state_spec spec;
@@ -46,8 +47,8 @@ json_object *config_state_add_error(json_object *errors, const char *kind, const
 	_cleanup_free_ char *message = xvasprintf(fmt, ap);
 
 	va_end(ap);
-	if (strlen(message) > STATE_ERRORS_MAX)
-		message[STATE_ERRORS_MAX] = '\0';
+	if (strlen(message) > MESSAGE_MAX)
+		message[MESSAGE_MAX] = '\0';
 	return json_append(errors, "{'kind'?:%s, 'name'?:%s, 'message':%s}", kind, name, message);
 }
 
