@@ -104,9 +104,9 @@ static void on_enqueue(void *user, enum reconcile_target target, const char *key
 	writer_enqueue(ctl->writers[target], key);
 }
 
-void ipam_controller_set_settings_error(struct ipam_controller *ctl, const char *text)
+void ipam_controller_set_extra_errors(struct ipam_controller *ctl, struct json_object *errors)
 {
-	reconcile_set_settings_error(ctl->reconcile, text);
+	reconcile_set_extra_errors(ctl->reconcile, errors);
 }
 
 const char *ipam_controller_list_error(const struct ipam_controller *ctl)

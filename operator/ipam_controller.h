@@ -38,8 +38,8 @@ ipam_controller_free(struct ipam_controller *ctl); /* Accepts and returns NULL. 
  * that an in-flight write assigns.
  */
 void ipam_controller_drain(struct ipam_controller *ctl, void (*done)(void *user), void *user);
-/* See reconcile_set_settings_error(). */
-void ipam_controller_set_settings_error(struct ipam_controller *ctl, const char *text);
+/* See reconcile_set_extra_errors(). */
+void ipam_controller_set_extra_errors(struct ipam_controller *ctl, struct json_object *errors);
 /* Returns the error of a list that keeps the allocation from starting (borrowed), or NULL. */
 const char *ipam_controller_list_error(const struct ipam_controller *ctl);
 /* Updates the reconciler and pool metrics. */

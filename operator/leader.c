@@ -11,9 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "metallb/config_state.h"
 #include "metallb/kube_event.h"
 #include "metallb/kube_lease.h"
 #include "metallb/log.h"
+#include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/dataplane_watch.h"
 #include "operator/coexist/proxy_watch.h"
@@ -101,6 +103,31 @@ static void on_condition_change(void *user)
 		speakers_enqueue(l->speakers);
 }
 
+/* Passes the errors of the MetalLB resource and the password sync to the ConfigurationState. */
+static void report_errors(const struct leader *l)
+{
+	if (!l->ipam_controller)
+		return;
+	const struct metallb *m = settings_metallb(l->settings);
+	const char *sync_error = password_sync_error(l->passwords);
+	_cleanup_free_ char *invalid = m ? install_validate(m, l->options) : NULL;
+	_cleanup_(json_putp) json_object *errors = json_new("[]");
+
+	if (invalid)
+		config_state_add_error(errors, "", "", "%s", invalid);
+	if (*sync_error)
+		config_state_add_error(errors, "Secret", PASSWORDS_SECRET,
+				       "cannot copy the BGP passwords for the speakers: %s",
+				       sync_error);
+	ipam_controller_set_extra_errors(l->ipam_controller, errors);
+}
+
+static void on_passwords_change(void *user)
+{
+	on_condition_change(user);
+	report_errors(user);
+}
+
 static void start_passwords(struct leader *l)
 {
 	struct password_sync_spec spec = {
@@ -108,7 +135,7 @@ static void start_passwords(struct leader *l)
 		.ns = l->ns,
 		.owner = l->options->owner,
 		.may_write = may_write,
-		.on_change = on_condition_change,
+		.on_change = on_passwords_change,
 		.user = l,
 	};
 
@@ -150,15 +177,6 @@ static const char *desired_class(const struct leader *l)
 	return render_lb_class(settings_metallb(l->settings), l->options->lb_class);
 }
 
-static void report_settings_error(const struct leader *l)
-{
-	const struct metallb *m = settings_metallb(l->settings);
-	_cleanup_free_ char *error = m ? install_validate(m, l->options) : NULL;
-
-	if (l->ipam_controller)
-		ipam_controller_set_settings_error(l->ipam_controller, error);
-}
-
 static void start_ipam_controller(struct leader *l)
 {
 	const struct operator_options *o = l->options;
@@ -178,7 +196,7 @@ static void start_ipam_controller(struct leader *l)
 	};
 
 	l->ipam_controller = ipam_controller_new(&spec);
-	report_settings_error(l);
+	report_errors(l);
 }
 
 static void start_crds(struct leader *l)
@@ -313,7 +331,7 @@ void leader_settings_changed(struct leader *l)
 {
 	update_dataplane_watch(l);
 	on_condition_change(l);
-	report_settings_error(l);
+	report_errors(l);
 	if (is_outdated(l) && !l->done)
 		ipam_controller_drain(l->ipam_controller, on_flushed_for_restart, l);
 }

@@ -8,6 +8,7 @@
 
 #include "metallb/kube_informer.h"
 #include "metallb/passwords.h"
+#include "metallb/strs.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/secrets/secret_owner.h"
@@ -17,7 +18,7 @@ struct password_sync {
 	struct kube_informer *peers, *secrets; /* `secrets` includes the speakers' Secret */
 	struct writer *writer;
 	struct secret_owner owner;
-	char *error;    /* the last error, or NULL */
+	char *error;    /* the last write error, or NULL */
 	bool forbidden; /* The last request failed with a 403. */
 	bool done;
 };
@@ -50,7 +51,7 @@ static void *decode_secret(struct json_object *o, struct err *err)
 
 static void set_state(struct password_sync *ps, const char *error, bool done)
 {
-	bool changed = done != ps->done || !error != !ps->error;
+	bool changed = done != ps->done || !str_eq(error, ps->error);
 
 	free(ps->error);
 	ps->error = error ? xstrdup(error) : NULL;
@@ -136,8 +137,8 @@ static void on_state(void *user, const char *error)
 {
 	struct password_sync *ps = user;
 
-	if (error)
-		set_state(ps, error, ps->done);
+	(void)error;
+	ps->spec.on_change(ps->spec.user);
 }
 
 static struct kube_informer *watch(struct password_sync *ps, const struct kube_resource *resource,
@@ -208,5 +209,12 @@ bool password_sync_is_forbidden(const struct password_sync *ps)
 
 const char *password_sync_error(const struct password_sync *ps)
 {
+	const struct kube_informer *const informers[] = {ps->peers, ps->secrets};
+
+	/* A watch also breaks whenever the API server restarts, which is no lasting fault. */
+	for (size_t i = 0; i < ARRAY_SIZE(informers); i++)
+		if (kube_informer_cannot_sync(informers[i]) ||
+		    kube_informer_is_forbidden(informers[i]))
+			return kube_informer_error(informers[i]);
 	return ps->error ? ps->error : "";
 }

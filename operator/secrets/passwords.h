@@ -27,7 +27,7 @@ struct password_sync *password_sync_free(struct password_sync *ps);
 bool password_sync_is_done(const struct password_sync *ps);
 /* Reports whether the initial list of BGPPeers or Secrets keeps failing. */
 bool password_sync_cannot_list(const struct password_sync *ps);
-/* Returns the last watch or write error (borrowed), or "". */
+/* Returns the read or write error that keeps the Secret from being synced (borrowed), or "". */
 const char *password_sync_error(const struct password_sync *ps);
 /* Reports whether that error is a 403. */
 bool password_sync_is_forbidden(const struct password_sync *ps);

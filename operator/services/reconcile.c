@@ -32,7 +32,7 @@ struct reconcile {
 	struct status_writes *writes;
 	struct write_conflicts conflicts;
 	struct config_state *state;
-	char *settings_error; /* the errors in the MetalLB resource, or NULL */
+	json_object *extra_errors; /* see reconcile_set_extra_errors(); may be NULL */
 	bool adopted, draining, config_dirty, nodes_dirty;
 	struct reconcile_metrics metrics;
 };
@@ -196,12 +196,12 @@ void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall)
 	enqueue(r, PENDING_KEY);
 }
 
-void reconcile_set_settings_error(struct reconcile *r, const char *text)
+void reconcile_set_extra_errors(struct reconcile *r, json_object *errors)
 {
-	if (str_eq(text, r->settings_error))
+	if (json_object_equal(errors, r->extra_errors))
 		return;
-	free(r->settings_error);
-	r->settings_error = text ? xstrdup(text) : NULL;
+	json_object_put(r->extra_errors);
+	r->extra_errors = json_object_get(errors);
 	r->config_dirty = true;
 	enqueue(r, PENDING_KEY);
 }
@@ -274,10 +274,10 @@ static void report_errors(struct reconcile *r, usec_t wall)
 {
 	_cleanup_(json_putp) json_object *errors = json_new("[]");
 
+	json_for_each (r->extra_errors, error)
+		json_append(errors, "%p", json_object_get(error));
 	json_for_each (r->loader.errors.errors, error)
 		json_append(errors, "%p", json_object_get(error));
-	if (r->settings_error)
-		config_state_add_error(errors, "", "", "%s", r->settings_error);
 	write_conflicts_report(&r->conflicts, errors, wall - r->ctx.wall_offset);
 	if (config_state_set(r->state, errors, NULL, wall))
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
@@ -481,7 +481,7 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	if (!r)
 		return NULL;
 	config_state_free(r->state);
-	free(r->settings_error);
+	json_object_put(r->extra_errors);
 	writes_free(r->writes);
 	write_conflicts_fini(&r->conflicts);
 	/* Free `assigner` first, because it borrows the loader's configuration. */

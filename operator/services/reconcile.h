@@ -53,8 +53,8 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 		       const void *after, usec_t now, usec_t wall);
 /* Signals that the cache has synced. */
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
-/* Sets the errors of the MetalLB resource (copied; NULL for none) for the ConfigurationState. */
-void reconcile_set_settings_error(struct reconcile *r, const char *text);
+/* Sets other modules' items of status.errors in the ConfigurationState. Keeps a reference. */
+void reconcile_set_extra_errors(struct reconcile *r, struct json_object *errors);
 /* Stops allocating before a leader handover. In-flight writes can still complete. */
 void reconcile_drain(struct reconcile *r);
 
