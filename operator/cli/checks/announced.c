@@ -114,12 +114,17 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 	} else if (routed &&
 		   (pool->n_l2advs == 0 || (cl->health.n_replacing == 0 && !service->is_new))) {
 		/* For a new VIP or speaker pod, the owner's status may merely be missing. */
-		check_report_on(ck, about_vip(ck, service, vip), WARN,
-				"add an L2Advertisement, or use a pool outside the nodes' subnets",
+		_cleanup_(buf_fini) struct buf invalid = {0};
+		_cleanup_(fix_fini) struct fix fix = {0};
+
+		cluster_explain_invalid(cl, INVALID_L2ADV, pool->name, &invalid, &fix);
+		buf_add_str(&fix.text,
+			    "add an L2Advertisement, or use a pool outside the nodes' subnets");
+		check_report_on(ck, about_vip(ck, service, vip), WARN, buf_str(&fix.text),
 				"{} may be unreachable from its subnet: only BGP announces it, but "
 				"it is in a subnet of node %s, whose hosts "
-				"expect an ARP or NDP reply",
-				neighbor);
+				"expect an ARP or NDP reply%s",
+				neighbor, buf_str(&invalid));
 	}
 }
 

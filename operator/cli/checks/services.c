@@ -54,6 +54,7 @@ static bool is_reason(const char *text, enum assigner_reason reason)
 static const char *pending_fix(const char *reason)
 {
 	static const char *const fixes[ASSIGNER_REASON_COUNT] = {
+		[ASSIGNER_NO_POOLS] = "create an IPAddressPool",
 		[ASSIGNER_NO_MATCHING_POOL] = "correct metallb.io/address-pool or the Service's "
 					      "labels, or make a pool match the Service",
 		[ASSIGNER_POOL_EXHAUSTED] =
@@ -71,7 +72,7 @@ static const char *pending_fix(const char *reason)
 	for (enum assigner_reason r = 0; r < ASSIGNER_REASON_COUNT; r++)
 		if (fixes[r] && is_reason(reason, r))
 			return fixes[r];
-	return NULL;
+	return "";
 }
 
 /* Returns whether the Allocated condition's reason blames the Service's own spec or annotations. */
@@ -105,9 +106,20 @@ static void check_pending(struct checker *ck, const struct cluster_service *serv
 		check_suggest(ck, "kubectl -n %s get pods,lease", ck->f->ns);
 		return;
 	}
+	_cleanup_(buf_fini) struct buf invalid = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (is_reason(c.reason, ASSIGNER_NO_POOLS) ||
+	    is_reason(c.reason, ASSIGNER_NO_MATCHING_POOL) ||
+	    is_reason(c.reason, ASSIGNER_POOL_EXHAUSTED))
+		cluster_explain_invalid(ck->cluster, INVALID_POOL,
+					request_annotation(service->svc, ANNOTATION_POOL), &invalid,
+					&fix);
+	buf_add_str(&fix.text, pending_fix(c.reason));
 	check_report_on(ck, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
-			pending_fix(c.reason), "{} has no external IP: %s", c.message);
-	if (is_reason(c.reason, ASSIGNER_NO_POOLS))
+			buf_str(&fix.text), "{} has no external IP: %s%s", c.message,
+			buf_str(&invalid));
+	if (is_reason(c.reason, ASSIGNER_NO_POOLS) && invalid.len == 0)
 		suggest_pool(ck);
 }
 

@@ -172,6 +172,23 @@ bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_se
 /* Returns the struct cluster_service of each Service that has the IP, oldest first. */
 struct multimap_list cluster_sharers(struct cluster *cl, const char *ip);
 
+/* ---- model/invalid.c ---- */
+
+enum {
+	INVALID_POOL = 1 << API_IPADDRESSPOOL,
+	INVALID_PEER = 1 << API_BGPPEER,
+	INVALID_L2ADV = 1 << API_L2ADVERTISEMENT,
+	INVALID_ADV = INVALID_L2ADV | 1 << API_BGPADVERTISEMENT,
+};
+
+/*
+ * Looks for an invalid object of these kinds that concerns the named pool; for INVALID_POOL, ""
+ * means any pool. If there is one, appends its error to `why`, and starts `fix` with the advice to
+ * correct it. In either case, the caller then appends its own advice.
+ */
+void cluster_explain_invalid(const struct cluster *cl, unsigned kinds, const char *pool,
+			     struct buf *why, struct fix *fix);
+
 /* ---- model/retained.c ---- */
 
 /* Fills cl->retained and cl->retains. */

@@ -11,6 +11,7 @@
 struct blocker {
 	const char *why; /* why the route is not sent; NULL if it is sent */
 	const char *fix; /* the remedy; NULL for a down session, which check_sessions() reports */
+	bool lacks_peer; /* Another BGPPeer would have to carry the route. */
 };
 
 static struct blocker find_blocker(const struct cluster *cl, const char *peer, const char *node,
@@ -33,7 +34,8 @@ static struct blocker find_blocker(const struct cluster *cl, const char *peer, c
 		return (struct blocker){
 			"the session carries only the address family of spec.peerAddress",
 			"set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "
-			"the other family"};
+			"the other family",
+			true};
 	if (*error)
 		return (struct blocker){
 			error,
@@ -89,6 +91,8 @@ static bool explain_unsent(const struct cluster *cl, const struct cluster_servic
 		return false;
 	buf_printf(why, "no %s route is sent to BGPPeer %s: %s",
 		   ip->family == IP_V6 ? "IPv6" : "IPv4", peer, found.why);
+	if (found.lacks_peer)
+		cluster_explain_invalid(cl, INVALID_PEER, pool->name, why, fix);
 	buf_add_str(&fix->text, found.fix ? found.fix : "bring up the BGP sessions");
 	return true;
 }

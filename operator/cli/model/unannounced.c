@@ -21,6 +21,7 @@
 static const struct reason {
 	enum announce_reason reason;
 	const char *why, *fix;
+	unsigned invalid; /* the kinds of invalid objects that can be the cause */
 } reasons[] = {
 	{ANNOUNCE_WITHDRAWN, "the speaker DaemonSet has the annotation " ANNOTATION_WITHDRAW,
 	 "remove the annotation, unless the speakers are being uninstalled"},
@@ -30,19 +31,20 @@ static const struct reason {
 	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
 	 "check the network plugin"},
 	{ANNOUNCE_IP_NOT_ALLOWED, "no valid IPAddressPool contains its address",
-	 "add the address to an IPAddressPool, or recreate the Service"},
+	 "add the address to an IPAddressPool, or recreate the Service", INVALID_POOL},
 	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
 	 "give them the same spec.localPref"},
 	{ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	 "externalTrafficPolicy is Local, and no eligible node has a ready pod",
 	 "run a pod on such a node, check the selectors of the advertisements, or set "
-	 "externalTrafficPolicy: Cluster"},
+	 "externalTrafficPolicy: Cluster",
+	 INVALID_ADV},
 	{ANNOUNCE_NO_ADVERTISEMENT,
 	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool"},
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", INVALID_ADV},
 	{ANNOUNCE_NOT_OWNER,
 	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool"},
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", INVALID_ADV},
 };
 
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
@@ -73,12 +75,19 @@ static void record_reason(struct evaluation *eval, enum announce_reason reason, 
 	}
 }
 
+static bool is_usable(const struct cluster *cl, const char *peer, const char *node)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
+
+	return cluster_peer_runs(cl, peer, node) && !table_find(&cl->peer_errors, key);
+}
+
 static bool has_peer(const struct cluster *cl, const struct announce_bgp *bgp, const char *node)
 {
 	for (size_t i = 0; i < bgp->n_routes; i++)
 		for (size_t k = 0; k < cl->config->n_peers; k++)
 			if (announce_route_is_for(&bgp->routes[i], cl->config->peers[k].name) &&
-			    cluster_peer_runs(cl, cl->config->peers[k].name, node))
+			    is_usable(cl, cl->config->peers[k].name, node))
 				return true;
 	return false;
 }
@@ -103,7 +112,7 @@ static void evaluate_speaker(struct cluster *cl, const char *node,
 	for (size_t i = 0; i < d.n_ips; i++) {
 		const struct announce_l2_ip *l2 = &d.l2.ips[i];
 
-		if (d.pools[i] && !eval->pool) {
+		if (d.pools[i] && !*eval->pool) {
 			eval->pool = d.pools[i]->name;
 			eval->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
 		}
@@ -132,18 +141,7 @@ static void explain_unselected(const struct cluster *cl, const char *pool, struc
 			       struct fix *fix)
 {
 	buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", pool);
-	for (size_t i = 0; i < cl->report->n_findings; i++) {
-		const struct config_finding *f = &cl->report->findings[i];
-
-		if (f->effect != EFFECT_SKIPPED ||
-		    cluster_is_retained(cl, f->obj->kind, f->obj->meta.name) ||
-		    (f->obj->kind != API_L2ADVERTISEMENT && f->obj->kind != API_BGPADVERTISEMENT))
-			continue;
-		buf_printf(why, "; %s %s is ignored: %s: %s", api_kind_info(f->obj->kind)->kind,
-			   f->obj->meta.name, f->field, f->message);
-		buf_add_str(&fix->text, "correct that advertisement, or ");
-		break;
-	}
+	cluster_explain_invalid(cl, INVALID_ADV, pool, why, fix);
 	buf_printf(&fix->text,
 		   "create an L2Advertisement with spec.ipAddressPools: [%s], or correct that "
 		   "field in an existing advertisement",
@@ -172,12 +170,14 @@ const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluste
 	return cluster_unsent_ip(cl, service, why, fix);
 }
 
-static void explain_reason(const struct cluster *cl, const struct reason *r, const char *node,
-			   struct buf *why, struct fix *fix)
+static void explain_reason(const struct cluster *cl, const struct evaluation *eval, struct buf *why,
+			   struct fix *fix)
 {
-	const char *flags = cl->f->kubectl_flags;
+	const struct reason *r = &reasons[eval->rank];
+	const char *flags = cl->f->kubectl_flags, *node = eval->node;
 
 	buf_add_str(why, r->why);
+	cluster_explain_invalid(cl, r->invalid, eval->pool, why, fix);
 	buf_add_str(&fix->text, r->fix);
 	if (r->reason == ANNOUNCE_NETWORK_UNAVAILABLE)
 		fix_suggest(fix, flags, "kubectl describe node %s", node);
@@ -215,12 +215,15 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 		if (cluster_unsent_ip(cl, service, why, fix))
 			return true;
 		buf_add_str(why, "only BGPAdvertisements select it, and all sessions are down");
+		cluster_explain_invalid(cl, INVALID_L2ADV, eval->pool, why, fix);
 		buf_add_str(&fix->text, "bring up the BGP sessions");
 	} else if (!eval->l2 && cl->config->n_peers == 0) {
 		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
+		cluster_explain_invalid(cl, INVALID_PEER | INVALID_ADV, eval->pool, why, fix);
 		buf_add_str(&fix->text, "create a BGPPeer, or an L2Advertisement");
 	} else if (!eval->l2 && eval->bgp && !eval->has_peer) {
 		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
+		cluster_explain_invalid(cl, INVALID_PEER | INVALID_ADV, eval->pool, why, fix);
 		buf_add_str(&fix->text,
 			    "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
 			    "of the BGPPeer");
@@ -272,7 +275,7 @@ static const char *node_without_speaker(const struct cluster *cl,
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
-	struct evaluation eval = {.rank = ARRAY_SIZE(reasons)};
+	struct evaluation eval = {.rank = ARRAY_SIZE(reasons), .pool = ""};
 	size_t n = speakers_to_evaluate(cl);
 	bool local = service_is_local(service->svc);
 
@@ -306,7 +309,7 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 		evaluate_speaker(cl, node, service, &eval);
 		n--;
 	}
-	if (local && !eval.pool && awaits_speaker(cl, service)) {
+	if (local && !*eval.pool && awaits_speaker(cl, service)) {
 		buf_add_str(why, "the speaker on the node of its pods is starting");
 		return false;
 	}
@@ -327,7 +330,7 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 		buf_add_str(&fix->text, "run a pod on a node with a speaker, or check the "
 					"speakers' pods, node selector and tolerations");
 	} else {
-		explain_reason(cl, &reasons[eval.rank], eval.node, why, fix);
+		explain_reason(cl, &eval, why, fix);
 	}
 	return true;
 }

@@ -539,7 +539,7 @@ def missing_password_secret(s):
     s.replace("BGPPeer", "tor", passwordSecret={"name": "nosuch", "namespace": SYSTEM})
 
 
-@fault("BGPAdvertisement bgp is ignored", "Fix: correct that advertisement", bgp=True,
+@fault("BGPAdvertisement bgp is invalid", "Fix: correct BGPAdvertisement bgp", bgp=True,
        alert=UNANNOUNCED, describe="no valid L2Advertisement or BGPAdvertisement")
 def unknown_community(s):
     s.replace("BGPAdvertisement", "bgp", communities=["nosuch"])

@@ -321,7 +321,67 @@ cases:
       l2advertisements: {items: []}
       communities: {items: []}
       bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {communities: [nosuch]}}]}
-    names: ["selects pool p; BGPAdvertisement b is ignored: spec.communities[0]", "Fix: correct that advertisement"]
+    names: ["selects pool p; BGPAdvertisement b is invalid: spec.communities[0]", "Fix: correct BGPAdvertisement b"]
+  - id: invalid-advertisement-that-one-speaker-retains
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      l2advertisements: {items: [&invalid-l2 {metadata: {name: l2, namespace: ns}, spec: {ipAddressPools: [p, p]}}]}
+      configurationstates: {items: [{status: {errors: [{kind: L2Advertisement, name: l2, previousVersionInUse: true}]}}]}
+    names: ["Fix: correct L2Advertisement l2; otherwise, create"]
+  - id: invalid-advertisement-of-another-pool
+    exit: 1
+    facts: {servicel2statuses: {items: []}, l2advertisements: {items: [{<<: *invalid-l2, spec: {ipAddressPools: [q, q]}}]}}
+    names: ["selects pool p Fix: create an L2Advertisement"]
+  - id: invalid-advertisement-beside-one-for-other-nodes
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      l2advertisements: {items: [*invalid-l2, {metadata: {name: far, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {rack: "9"}}]}}]}
+    names: ["Fix: correct L2Advertisement l2; otherwise, check nodeSelectors"]
+  - id: invalid-peer
+    exit: 1
+    facts: &invalid-peer
+      <<: *bgp
+      servicebgpstatuses: {items: []}
+      bgpsessions: {items: []}
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: typo}}]}
+    names: ["BGPPeer tor is invalid: spec.peerAddress", "Fix: correct BGPPeer tor; otherwise, create a BGPPeer"]
+  - id: invalid-peer-that-no-advertisement-selects
+    exit: 1
+    facts: {<<: *invalid-peer, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {peers: [other]}}]}}
+    names: ["Fix: create a BGPPeer"]
+  - id: invalid-advertisement-and-no-peer
+    exit: 1
+    facts: {<<: *invalid-peer, bgppeers: {items: []}, l2advertisements: {items: [*invalid-l2]}}
+    names: ["Fix: correct L2Advertisement l2"]
+  - id: only-the-speakers-see-that-the-peer-is-invalid
+    exit: 1
+    facts:
+      <<: *bgp
+      servicebgpstatuses: {items: []}
+      bgpsessions: {items: []}
+      configurationstates:
+        items:
+          - status: {health: {node: n1, state: Up}, errors: &no-secret [{kind: BGPPeer, name: tor, message: Secret tor not found}]}
+          - status: {health: {node: n2, state: Up}, errors: *no-secret}
+    names: ["BGPPeer tor is invalid: Secret tor not found", "Fix: correct BGPPeer tor"]
+  - id: invalid-pool-of-a-vip
+    exit: 1
+    facts: {servicel2statuses: {items: []}, pools: &invalid-pool {items: [{<<: *pool, spec: {addresses: [typo]}}]}}
+    names: ["Fix: correct IPAddressPool p; otherwise, add the address"]
+  - id: invalid-pool-of-a-pending-service
+    exit: 1
+    facts:
+      pools: *invalid-pool
+      services: {items: [{<<: *web, status: &no-pools {conditions: [{type: metallb.io/Allocated, status: "False", reason: NoPools, message: none}]}}]}
+    names: ["Fix: correct IPAddressPool p; otherwise, create an IPAddressPool"]
+  - id: invalid-pool-that-the-service-does-not-request
+    exit: 1
+    facts:
+      pools: *invalid-pool
+      services: {items: [{<<: *web, metadata: {name: web, namespace: a, annotations: {metallb.io/address-pool: q}}, status: *no-pools}]}
+    names: ["Fix: create an IPAddressPool"]
   - id: advertisement-selects-no-node
     exit: 1
     facts:
