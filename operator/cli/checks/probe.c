@@ -7,6 +7,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
+#define FIX_FROM_NODE "run the probe on a machine outside the cluster"
 #define FIX_REFUSED                                                                                \
 	"check that the pods listen on the targetPort, and that the service proxy runs on the "    \
 	"node"
@@ -119,6 +120,26 @@ static const char *obstacle(json_object *port)
 		       : "the nodes list no IP of this family";
 }
 
+static bool has_node_source(const struct cluster *cl, json_object *attempt)
+{
+	const char *source = kube_json_str(attempt, "source");
+
+	for (size_t i = 0; i < cl->n_nodes; i++)
+		if (strs_contains(&cl->nodes[i]->addresses, source))
+			return true;
+	return *source && json_is(attempt, "address", source);
+}
+
+/* Returns whether the connection came from a node, whose service proxy intercepts it. */
+static bool is_from_node(const struct cluster *cl, json_object *port)
+{
+	/* Without a route to the VIP, only the other attempts have a source IP. */
+	json_for_each (kube_json_get(port, "nodePorts"), attempt)
+		if (has_node_source(cl, attempt))
+			return true;
+	return has_node_source(cl, port);
+}
+
 /* Appends the conclusion to `why`, and the remedy to `fix`. */
 static void conclude(const struct cluster_service *service, json_object *report, json_object *port,
 		     struct buf *why, struct buf *fix)
@@ -178,17 +199,6 @@ static void conclude(const struct cluster_service *service, json_object *report,
 	}
 }
 
-/* Returns whether the connection came from a node, whose service proxy intercepts it. */
-static bool is_from_node(const struct cluster *cl, json_object *port)
-{
-	const char *source = kube_json_str(port, "source");
-
-	for (size_t i = 0; i < cl->n_nodes; i++)
-		if (strs_contains(&cl->nodes[i]->addresses, source))
-			return true;
-	return json_is(port, "address", source);
-}
-
 static void report_port(struct checker *ck, const struct cluster_service *service,
 			json_object *report, json_object *port)
 {
@@ -207,8 +217,7 @@ static void report_port(struct checker *ck, const struct cluster_service *servic
 	} else if (!*result) {
 		check_report_on(ck, about, UNKNOWN, NULL, "cannot open a socket to test {}");
 	} else if (failed == 0 && is_from_node(ck->cluster, port)) {
-		check_report_on(ck, about, UNKNOWN,
-				"run the probe on a machine outside the cluster",
+		check_report_on(ck, about, UNKNOWN, FIX_FROM_NODE,
 				"connecting to {} works in %d of %d attempts, but this machine is "
 				"a node, so the "
 				"network was not tested",
@@ -223,6 +232,12 @@ static void report_port(struct checker *ck, const struct cluster_service *servic
 				"this machine, without "
 				"sending data",
 				total, total);
+	} else if (is_from_node(ck->cluster, port)) {
+		/* In IPVS mode, a node without a pod cannot reach a Service with policy Local. */
+		check_report_on(ck, about, BAD, FIX_FROM_NODE,
+				"connecting to {} fails (%s) in %d of %d attempts, but this "
+				"machine is a node, so other clients may get another result",
+				result, failed, total);
 	} else {
 		conclude(service, report, port, &why, &fix);
 		check_report_on(ck, about, BAD, buf_str(&fix),

@@ -1702,6 +1702,16 @@ cases:
         service: a/web
         ports: [&failed-port {protocol: TCP, address: 198.51.100.1, port: 80, nodePort: 30080, result: no reply, failed: 20}]
     names: ["the nodes list no IP of this family"]
+  - id: probe-fails-on-an-ipvs-node
+    exit: 1
+    facts: {connections: {service: a/web, ports: [{<<: *failed-port, source: 198.51.100.1}]}}
+    names: &on-a-node ["in 20 of 20 attempts, but this machine is a node", "Fix: run the probe on a machine outside the cluster"]
+  - id: probe-fails-on-a-node-without-a-route
+    exit: 1
+    facts:
+      nodes: {items: [*n1, {<<: *n2, status: {addresses: [{type: InternalIP, address: 192.0.2.2}], conditions: [{type: Ready, status: "True"}]}}]}
+      connections: {service: a/web, ports: [{<<: *failed-port, nodePorts: [{node: n1, source: 192.0.2.2, result: connected, connected: 3}]}]}
+    names: *on-a-node
   - id: probe-from-outside-the-source-ranges
     exit: 1
     facts:
