@@ -18,6 +18,8 @@
 
 /* The longest expected time from a speaker's shutdown to the creation of its successor's pod. */
 #define POD_CREATE_TIME (20 * USEC_PER_SEC)
+/* The longest expected time until a running operator acquires a released Lease. */
+#define HANDOVER_TIME (10 * USEC_PER_SEC)
 
 #define FIX_EGRESS "check that NetworkPolicies let the pod reach the API server"
 
@@ -393,6 +395,38 @@ void check_rollout(struct checker *ck)
 	}
 }
 
+/* Returns whether an operator pod is about to acquire the Lease that was released `age` ago. */
+static bool has_successor(const struct facts *f, usec_t age)
+{
+	const char *image;
+
+	json_for_each (f->results[FACT_PODS].value, pod) {
+		if (workload_classify(pod, &image) != WORKLOAD_OUR_OPERATOR ||
+		    workload_is_webhook_server(f, pod) || *kube_meta_str(pod, "deletionTimestamp"))
+			continue;
+		if ((age < HANDOVER_TIME && json_true_condition(pod, "Ready")) ||
+		    (age < POD_START_TIME && pod_is_in_transition(f, pod)))
+			return true;
+	}
+	return false;
+}
+
+static void report_no_leader(struct checker *ck, json_object *lease)
+{
+	usec_t released, age = USEC_NEVER;
+
+	if (clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &released))
+		age = facts_read_at(ck->f, FACT_LEASE) - released;
+	if (age < POD_START_TIME && !check_require(ck, FACT_PODS))
+		return;
+	if (has_successor(ck->f, age)) {
+		check_report(ck, WAIT, NULL, "the operator is electing a new leader");
+		return;
+	}
+	check_report(ck, BAD, NULL, "the operator has no leader: IPs are not being allocated");
+	check_suggest(ck, "kubectl -n %s get pods", ck->f->ns);
+}
+
 void check_leader(struct checker *ck)
 {
 	json_object *lease = ck->f->results[FACT_LEASE].value;
@@ -407,9 +441,7 @@ void check_leader(struct checker *ck)
 	if (!check_require(ck, FACT_LEASE))
 		return;
 	if (!*pod) {
-		check_report(ck, BAD, NULL,
-			     "the operator has no leader: IPs are not being allocated");
-		check_suggest(ck, "kubectl -n %s get pods", ck->f->ns);
+		report_no_leader(ck, lease);
 		return;
 	}
 	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed) ||

@@ -10,6 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/install/render.h"
+#include "operator/install/rollout.h"
 
 /* ---- node states ---- */
 
@@ -134,9 +135,32 @@ static json_object *find_canary(const struct facts *f, enum fact fact, const cha
 	return NULL;
 }
 
+/* Collects the names of the nodes whose speaker or canary is being replaced normally. */
+static void find_rolling_nodes(const struct checker *ck, struct table *rolling)
+{
+	json_for_each (ck->f->results[FACT_PODS].value, pod)
+		if ((pod_is_speaker(pod) || workload_is_canary(ck->f, pod)) &&
+		    pod_is_in_transition(ck->f, pod))
+			table_set(rolling, pod_target_node(pod), pod);
+}
+
+/* Returns whether a rollout explains why the node's checks have no result. */
+static bool awaits_rollout(const struct checker *ck, const struct table *rolling, const char *node)
+{
+	json_object *pod = find_canary(ck->f, FACT_PODS, node);
+
+	if (!pod)
+		return table_find(rolling, node);
+	if (!json_true_condition(pod, "Ready"))
+		return pod_starts_normally(ck->f, pod);
+	/* A result also requires that half of the other nodes pass. */
+	return table_find(rolling, node) || 2 * table_count(rolling) + 1 >= ck->cluster->speakers.n;
+}
+
 /* Explains why a node is not checked, and returns the severity. */
 static enum severity explain_unchecked(const struct checker *ck, const struct reported_health *rh,
-				       struct buf *why, struct fix *fix)
+				       const struct table *rolling, struct buf *why,
+				       struct fix *fix)
 {
 	const struct facts *f = ck->f;
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
@@ -152,12 +176,16 @@ static enum severity explain_unchecked(const struct checker *ck, const struct re
 		return NOTE;
 	} else if (json_true_condition(pod, "Ready")) {
 		buf_add_str(why, json_str_at(rh->report, "checks", "message"));
+		if (awaits_rollout(ck, rolling, rh->name))
+			return WAIT;
 		buf_add_str(&fix->text, "allow the nodes to reach the canary's NodePort and pods");
 	} else if ((message = workload_create_failure(f, find_canary(f, FACT_DAEMONSETS, NULL),
 						      fix))) {
 		buf_printf(why, "canary pods cannot be created: %s", message);
 	} else {
 		buf_add_str(why, "no canary pod is Ready there");
+		if (awaits_rollout(ck, rolling, rh->name))
+			return WAIT;
 		/* From 1.36 on, kubectl omits the Events of several objects by default. */
 		fix_suggest(fix, f->kubectl_flags,
 			    "kubectl -n %s describe pods -l component=canary --show-events", f->ns);
@@ -167,8 +195,10 @@ static enum severity explain_unchecked(const struct checker *ck, const struct re
 
 void check_canary(struct checker *ck)
 {
+	_cleanup_(table_fini) struct table rolling = {0};
 	size_t n_passing = 0;
 
+	find_rolling_nodes(ck, &rolling);
 	table_for_each (&ck->cluster->health.nodes, e) {
 		const char *checks = reported_health_checks(e->value);
 		_cleanup_(buf_fini) struct buf why = {0};
@@ -189,7 +219,7 @@ void check_canary(struct checker *ck)
 				"nodeChecks is off, so a node that stops forwarding keeps its "
 				"VIPs");
 		} else if (off || strcmp(checks, "unavailable") == 0) {
-			enum severity severity = explain_unchecked(ck, e->value, &why, &fix);
+			enum severity severity = explain_unchecked(ck, rh, &rolling, &why, &fix);
 
 			check_report_on(ck, ABOUT(.node = e->key, .label = e->key), severity, NULL,
 					"{} is not checked: %s", buf_str(&why));

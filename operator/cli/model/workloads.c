@@ -297,6 +297,18 @@ bool pod_starts_normally(const struct facts *f, json_object *pod)
 	return is_recent(f, kube_meta_str(pod, "creationTimestamp"), POD_START_TIME);
 }
 
+bool pod_is_in_transition(const struct facts *f, json_object *pod)
+{
+	const char *deleted = kube_meta_str(pod, "deletionTimestamp");
+	json_object *ready = json_true_condition(pod, "Ready");
+
+	if (*deleted)
+		return is_recent(f, deleted, POD_SETTLE_TIME);
+	return pod_starts_normally(f, pod) &&
+	       (!ready ||
+		is_recent(f, kube_json_str(ready, "lastTransitionTime"), POD_SETTLE_TIME));
+}
+
 bool pod_is_speaker(json_object *pod)
 {
 	return strcmp(workload_component(pod), "speaker") == 0;

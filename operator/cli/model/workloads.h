@@ -18,6 +18,8 @@
 
 /* The longest expected time until a new pod is Ready and has written its status objects. */
 #define POD_START_TIME (120 * USEC_PER_SEC)
+/* The longest expected time until the node checks pass with a pod that has become Ready. */
+#define POD_SETTLE_TIME (30 * USEC_PER_SEC)
 
 /*
  * Returns our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) workload, or NULL.
@@ -38,6 +40,8 @@ const char *workload_component(json_object *o);
 bool pod_is_starting(const struct facts *f, json_object *pod);
 /* Returns whether the pod is younger than POD_START_TIME, and its status shows no failure. */
 bool pod_starts_normally(const struct facts *f, json_object *pod);
+/* Returns whether the pod stops or starts normally, or has done so within POD_SETTLE_TIME. */
+bool pod_is_in_transition(const struct facts *f, json_object *pod);
 /* Returns whether the pod has the label component=speaker. */
 bool pod_is_speaker(json_object *pod);
 /*

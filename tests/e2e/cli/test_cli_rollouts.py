@@ -94,13 +94,28 @@ def test_stalled_rollout(bare, workload, fault, cause):
     assert not failures(bare)
 
 
-def test_healthy_upgrade(bare):
-    """No rollout is reported as stalled, and `wait` returns only after those that the new operator starts."""
-    image = "metallb-c:next"
-    bare.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"*={image}")
+def alarms_until_rolled_out(cluster, after_wait=lambda: None):
+    """Returns the failures and warnings of `doctor` until `wait` has succeeded and the node checks pass."""
     seen = set()
-    with subprocess.Popen(["timeout", "180", PROGRAM, "wait"], env=bare.kubectl_env()) as waiting:
-        bare.wait_for(lambda: seen.add(failures(bare)) or waiting.poll() is not None, 190, "the end of the upgrade", interval=0.5)
-    assert waiting.returncode == 0 and seen == {""}
-    pods = [pod for pod in bare.pods(SYSTEM) if "deletionTimestamp" not in pod["metadata"]]
+
+    def checks_pass():
+        found = doctor_findings(cluster)[1]
+        seen.update(row for check in ("workloads", "rollout", "leader", "canary") for row in found.get(check, []) if row[0] in ("bad", "warning"))
+        return found.get("canary") == [("ok", "2 nodes pass their peers' checks")]
+
+    with subprocess.Popen(["timeout", "180", PROGRAM, "wait"], env=cluster.kubectl_env()) as waiting:
+        cluster.wait_for(lambda: (checks_pass(), waiting.poll())[1] is not None, 190, "the end of the rollout", interval=0.5)
+    assert waiting.returncode == 0
+    after_wait()
+    cluster.wait_for(checks_pass, 90, "the node checks", interval=0.5)
+    return seen
+
+
+def test_healthy_upgrade(bare):
+    """Nothing is reported as a problem, and `wait` returns only after the rollouts that the new operator starts."""
+    image = "metallb-c:next"
+    alarms_until_rolled_out(bare)
+    bare.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"*={image}")
+    pods = []
+    assert not alarms_until_rolled_out(bare, lambda: pods.extend(pod for pod in bare.pods(SYSTEM) if "deletionTimestamp" not in pod["metadata"]))
     assert [(pod["spec"]["containers"][0]["image"], pod_ready(pod)) for pod in pods] == [(image, True)] * 8

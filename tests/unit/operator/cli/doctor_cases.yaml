@@ -95,6 +95,45 @@ cases:
           - {metadata: *canary, spec: {nodeName: n1}, status: *is-ready}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: {result: Unknown, message: no reply}}}}]}
     findings: ["warning canary: n1 is not checked: no reply"]
+  - id: canary-just-replaced
+    facts:
+      <<: *unchecked
+      pods:
+        items:
+          - *checked1
+          - *checked2
+          - &replaced-canary
+            metadata: {<<: *canary, creationTimestamp: "2025-12-31T23:59:00Z"}
+            spec: {nodeName: n1}
+            status: {conditions: [{type: Ready, status: "True", lastTransitionTime: "2025-12-31T23:59:50Z"}]}
+    findings: ["waiting canary: n1 is not checked: no reply"]
+  - id: canary-still-filtered-after-its-replacement
+    facts:
+      <<: *unchecked
+      pods:
+        items:
+          - *checked1
+          - *checked2
+          - &settled-canary {<<: *replaced-canary, status: {conditions: [{type: Ready, status: "True", lastTransitionTime: "2025-12-31T23:59:20Z"}]}}
+    findings: ["warning canary: n1 is not checked: no reply"]
+  - id: canary-of-the-only-peer-just-replaced
+    facts: {<<: *unchecked, pods: {items: [*checked1, *checked2, *settled-canary, &peer-canary {<<: *replaced-canary, spec: {nodeName: n2}}]}}
+    findings: ["waiting canary: n1 is not checked"]
+  - id: canary-of-one-of-three-peers-just-replaced
+    facts:
+      <<: *unchecked
+      pods:
+        items:
+          - *checked1
+          - *checked2
+          - {<<: *checked2, metadata: {name: s3}, spec: {nodeName: n3, containers: *ours}}
+          - {<<: *checked2, metadata: {name: s4}, spec: {nodeName: n4, containers: *ours}}
+          - *settled-canary
+          - *peer-canary
+    findings: ["warning canary: n1 is not checked: no reply"]
+  - id: canary-crashes-during-a-rollout
+    facts: {<<: *unchecked, pods: {items: [*checked1, *checked2, *peer-canary, {<<: *replaced-canary, status: {containerStatuses: [{restartCount: 1}]}}]}}
+    findings: ["warning canary: n1 is not checked: no canary pod is Ready there"]
   - id: canary-pod-missing
     facts: {<<: *unchecked, pods: {items: [*checked1, *checked2]}}
     findings: ["warning canary: n1 is not checked: no canary pod is Ready there"]
@@ -465,6 +504,26 @@ cases:
     findings: ["bad leader: the Lease of controller-1 expired 25 s ago"]
   - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
+    findings: ["bad leader: the operator has no leader"]
+  - id: leader-hands-over-to-a-new-pod
+    facts: {lease: &released {spec: {renewTime: "2025-12-31T23:59:30Z"}}, pods: {items: [*new-operator]}}
+    findings: ["waiting leader: the operator is electing"]
+  - id: leader-hands-over-to-a-standby
+    facts: {lease: &just-released {spec: {renewTime: "2025-12-31T23:59:59Z"}}, pods: &standby {items: [{<<: *new-operator, status: *is-ready}]}}
+    findings: ["waiting leader: the operator is electing"]
+  - id: standby-does-not-take-over
+    facts: {lease: *released, pods: *standby}
+    findings: ["bad leader: the operator has no leader"]
+  - id: new-pods-never-take-over
+    facts: {lease: {spec: {renewTime: "2025-12-31T23:57:00Z"}}, pods: {items: [*new-operator]}}
+    findings: ["bad leader: the operator has no leader"]
+  - id: successor-of-the-leader-lacks-its-image
+    facts:
+      lease: *just-released
+      pods:
+        items:
+          - {<<: *new-operator, status: *no-image}
+          - {<<: *new-operator, metadata: {name: old, deletionTimestamp: "2026-01-01T00:00:05Z"}, status: *is-ready}
     findings: ["bad leader: the operator has no leader"]
   - id: operator-clock-ahead
     facts:
