@@ -124,7 +124,7 @@ bool check_probe_reached(const struct checker *ck, const char *vip);
 
 /* ---- checks/environment.c ---- */
 
-/* Checks that IPVS mode has strictARP, both on the nodes and in kube-proxy's ConfigMap. */
+/* Checks that IPVS mode does not make the nodes reply to ARP requests for layer 2 VIPs. */
 void check_kube_proxy(struct checker *ck);
 
 /* Reports any controller or speaker of upstream MetalLB that is still installed. */

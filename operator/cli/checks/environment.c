@@ -24,27 +24,43 @@
 
 /* ---- kube-proxy ---- */
 
-static void report_strict_arp(struct checker *ck, const char *service)
+/* Returns whether the Service has an IPv4 VIP that is, or is meant to be, announced in layer 2. */
+static bool uses_arp(const struct cluster *cl, const struct cluster_service *service)
 {
-	check_report_on(
-		ck, ABOUT(.service = service), BAD, NULL,
-		"mode ipvs without strictARP: every node replies to ARP requests for every VIP");
-	check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
+	bool has_owner = false;
+	struct ip ip;
+
+	for (size_t i = 0; i < service->n_announcements; i++)
+		has_owner |= service->announcements[i].status->obj.kind == API_SERVICEL2STATUS;
+	if (!has_owner && service->n_announcements > 0)
+		return false;
+	for (size_t i = 0; i < service->svc->ingress.n; i++) {
+		if (!ip_parse(service->svc->ingress.items[i], &ip) || ip.family != IP_V4)
+			continue;
+		const struct config_pool *pool = config_pool_of_vip(cl->config, service->svc, &ip);
+
+		if (pool && pool->n_l2advs > 0)
+			return true;
+		/* A speaker may use the previous version of the pool or advertisement. */
+		if (has_owner && (!pool || cl->retains[API_L2ADVERTISEMENT]))
+			return true;
+	}
+	return false;
+}
+
+static bool any_service_uses_arp(const struct cluster *cl)
+{
+	for (size_t i = 0; i < cl->n_services; i++)
+		if (uses_arp(cl, &cl->services[i]))
+			return true;
+	return false;
 }
 
 /* Returns whether the Service's clients fail if the wrong node replies to their ARP requests. */
-static bool depends_on_owner(const struct cluster_service *service)
+static bool depends_on_owner(const struct cluster *cl, const struct cluster_service *service)
 {
-	bool has_ipv4 = false;
-
-	for (size_t i = 0; i < service->svc->ingress.n; i++)
-		has_ipv4 |= !strchr(service->svc->ingress.items[i], ':');
-	if (!has_ipv4 || !service_is_local(service->svc))
-		return false;
-	for (size_t i = 0; i < service->n_announcements; i++)
-		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)
-			return true;
-	return false;
+	return service_is_local(service->svc) && service->n_announcements > 0 &&
+	       uses_arp(cl, service);
 }
 
 /* Returns whether the node's kernel replies to ARP for the VIPs that kube-proxy has bound. */
@@ -58,7 +74,7 @@ static bool lacks_strict_arp(const struct reported_health *rh)
 static const char *find_dropping_node(const struct cluster *cl,
 				      const struct cluster_service *service)
 {
-	if (!depends_on_owner(service))
+	if (!depends_on_owner(cl, service))
 		return NULL;
 	table_for_each (&cl->health.nodes, e)
 		if (lacks_strict_arp(e->value) && !cluster_has_endpoint(service, e->key))
@@ -129,6 +145,47 @@ static void report_unobserved_nodes(struct checker *ck)
 	}
 }
 
+/* Evaluates a ConfigMap without strictARP, given that no speaker sees its kernel reply. */
+static void check_without_strict_arp(struct checker *ck)
+{
+	const struct cluster *cl = ck->cluster;
+
+	if (ck->lacks_data)
+		return;
+	if (!any_service_uses_arp(cl)) {
+		check_report(ck, NOTE, NULL,
+			     "mode ipvs without strictARP: harmless until an IPv4 VIP is announced "
+			     "in layer 2");
+		check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
+		return;
+	}
+	/* Without speakers, as before a migration, assume the kernel's default. */
+	if (cl->health.n_reports == 0 && !workload_find_ours(ck->f, FACT_DAEMONSETS)) {
+		check_report(ck, BAD, NULL,
+			     "mode ipvs without strictARP: by default, every node replies to ARP "
+			     "requests for every VIP");
+		check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
+		return;
+	}
+	for (size_t i = 0; i < cl->n_nodes; i++) {
+		const char *node = cl->nodes[i]->obj.meta.name;
+		const struct reported_health *rh = cluster_health_node(&cl->health, node);
+
+		if (rh->report || rh->replacing || rh->starting)
+			continue;
+		check_report_on(ck, ABOUT(.node = node, .label = node), WARN, NULL,
+				"mode ipvs without strictARP: {} may reply to ARP requests for "
+				"every VIP, and no speaker checks that");
+		check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
+	}
+	if (ck->n_problems > 0)
+		return;
+	check_report(ck, NOTE, NULL,
+		     "mode ipvs without strictARP: harmless while the nodes' kernels ignore ARP "
+		     "requests for the VIPs");
+	check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
+}
+
 void check_kube_proxy(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
@@ -138,7 +195,7 @@ void check_kube_proxy(struct checker *ck)
 	enum kube_proxy_arp configured = kube_proxy_check(map->value, &mode);
 
 	strict_arp_fix(ck->f, configured, buf_str(&mode), &fix);
-	if (report_replying_nodes(ck, &fix) || map->error)
+	if ((any_service_uses_arp(cl) && report_replying_nodes(ck, &fix)) || map->error)
 		return;
 	if (!map->value) {
 		check_report(
@@ -154,10 +211,7 @@ void check_kube_proxy(struct checker *ck)
 			   buf_str(&mode));
 		break;
 	case KUBE_PROXY_NO_STRICT_ARP:
-		report_strict_arp(ck, NULL);
-		for (size_t i = 0; i < cl->n_services; i++)
-			if (depends_on_owner(&cl->services[i]))
-				report_strict_arp(ck, cl->services[i].key);
+		check_without_strict_arp(ck);
 		break;
 	/* kube-proxy is configured elsewhere, which no permission changes. */
 	case KUBE_PROXY_UNKNOWN:

@@ -41,9 +41,17 @@ def operator_down(lab):
 
 @contextlib.contextmanager
 def strict_arp_off(lab):
+    """Binds the VIP of the Service "web" on every node, as IPVS mode does. Creates that Service if it is missing."""
+    if not lab.get("web"):
+        lab.l2()
+        lab.service("web")
+    vip = lab.wait(lambda: lab.addresses("web"), 30, "the VIP")[0]
     meta = {"name": "kube-proxy", "namespace": "kube-system"}
-    lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config.conf": PROXY}})
-    try:
+    with contextlib.ExitStack() as undo:
+        lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config.conf": PROXY}})
+        undo.callback(lab.api.delete, "ConfigMap", "kube-proxy", "kube-system")
+        undo.callback(lab.wait, lambda: "kube-ipvs0" not in str(lab.api.list("ConfigurationState", SYSTEM)), 60, "the speakers' reports")
+        for node in lab.cluster.nodes:
+            node.ns.ip("link add kube-ipvs0 arp off type bridge", f"address add {vip} dev kube-ipvs0")
+            undo.callback(node.ns.ip, "link delete kube-ipvs0")
         yield
-    finally:
-        lab.api.delete("ConfigMap", "kube-proxy", "kube-system")

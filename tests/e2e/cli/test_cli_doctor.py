@@ -51,8 +51,8 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         status, found = doctor_findings(cluster)
         assert status == 1
         messages = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
-        assert set(messages) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
-        assert "mode ipvs without strictARP" in messages["kube-proxy"]
+        assert set(messages) == {"rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
+        assert found["kube-proxy"] == [("note", "mode ipvs without strictARP: harmless until an IPv4 VIP is announced in layer 2")]
         assert "controller cannot patch services/status" in messages["rbac"]
         assert f"{lab.namespace}/controller with image quay.io/metallb/controller:v0.14.9" in messages["metallb"]
         assert f"k3s ServiceLB ({lab.namespace}/svclb-web)" in messages["other-controllers"]

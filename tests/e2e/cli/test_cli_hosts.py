@@ -6,8 +6,11 @@ import json
 
 import pytest
 
+from tests.e2e.cli.doctor import doctor_findings
+from tests.e2e.cli.outages import strict_arp_off
 from tests.e2e.cli.status_output import status
 from tests.e2e.data_plane.return_gateway import add_network, replies
+from tests.e2e.lab import SYSTEM
 
 VIPS = {"IPv4": "192.0.2.100", "IPv6": "2001:db8:1::100"}
 
@@ -67,6 +70,26 @@ def test_vip_left_on_a_node(lab, dmz):
     apply_fixes(lab, dmz.other, "configured-vips", *(f"{dmz.other.name} has the VIP {vip} " for vip in VIPS.values()))
     for vip in VIPS.values():
         wait_served(lab, dmz, vip)
+
+
+def test_missing_strict_arp_fails_only_while_the_nodes_reply(lab):
+    def wait_severity(expected):
+        lab.wait(lambda: [row[0] for row in doctor_findings(lab.cluster)[1]["kube-proxy"]] == [expected], 60, expected)
+
+    lab.pool()
+    lab.backend("web", replicas=1)
+    with strict_arp_off(lab), contextlib.ExitStack() as undo:
+        (vip,) = lab.addresses("web")
+        for node in lab.cluster.nodes:
+            wait_severity("bad")
+            node.ns.sysctls({"net.ipv4.conf.all.arp_ignore": 1})
+            undo.callback(node.ns.sysctls, {"net.ipv4.conf.all.arp_ignore": 0})
+        wait_severity("note")
+        lab.wait_single_owner(vip)
+        undo.close()
+        wait_severity("bad")
+        lab.api.delete("L2Advertisement", "l2", SYSTEM)
+        wait_severity("note")
 
 
 def test_dead_link_to_the_subnet(lab, dmz):

@@ -182,7 +182,7 @@ OUTAGES = {
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
     foreign_controller: ("WARN MetalLB's controller is also running: {ns}/controller", "Fix: finish the migration"),
-    strict_arp_off: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
+    strict_arp_off: ("IPVS without strictARP on node1", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 
 

@@ -350,7 +350,7 @@ def pool_in_no_subnet(s):
     s.vip = "203.0.113.0"
 
 
-@fault("mode ipvs without strictARP", outage=False, status=0)
+@fault("IPVS without strictARP on node1", outage=False, status=0)
 def no_strict_arp(s):
     s.during(strict_arp_off(s.lab))
 

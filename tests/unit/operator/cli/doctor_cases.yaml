@@ -595,7 +595,7 @@ cases:
   # kube-proxy
   - id: ipvs-without-strict-arp
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
-    findings: ["bad kube-proxy: mode ipvs without strictARP"]
+    findings: ["note kube-proxy: mode ipvs without strictARP: harmless until"]
   - id: ipvs-strict
     facts: {kube-proxy: &strict {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
     findings: []

@@ -1630,14 +1630,22 @@ cases:
       l2advertisements: *all-pools
       bgpsessions: {items: [*n1-session-down, {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Down, lastError: closed}}]}
     why: ["warning bgp-sessions: ", "bad announced: a/web (198.51.100.1) is in no node's subnet"]
-  - id: no-strict-arp-with-policy-cluster
+  - id: no-strict-arp-on-nodes-that-ignore-arp
+    exit: 0
+    problems: 0
+    facts:
+      kube-proxy: &ipvs {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+      configurationstates: {items: [&n1-ignores {status: {health: {node: n1, state: Up}}}, {status: {health: {node: n2, state: Up}}}]}
+    why: []
+  - id: no-strict-arp-on-a-node-without-a-report
+    exit: 0
+    facts: {kube-proxy: *ipvs, configurationstates: {items: [*n1-ignores]}}
+    names: ["WARN mode ipvs without strictARP: n2 may reply", "Fix: kubectl metallb doctor --fix strict-arp"]
+  - id: no-strict-arp-without-speakers
     exit: 1
-    facts: {kube-proxy: &ipvs {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
-    why: ["warning kube-proxy: mode ipvs without strictARP"]
-  - id: no-strict-arp-with-policy-local
-    exit: 1
-    facts: {kube-proxy: *ipvs, services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}}
-    why: ["bad kube-proxy: mode ipvs without strictARP"]
+    facts: {kube-proxy: *ipvs, daemonsets: {items: []}}
+    contains: "BAD  mode ipvs without strictARP: by default"
   - id: strict-arp-only-in-the-configmap
     exit: 1
     problems: 1
@@ -1659,13 +1667,16 @@ cases:
     facts: {<<: *not-restarted, services: {items: [*web]}}
     why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
   - id: no-strict-arp-with-an-ipv6-vip
-    exit: 1
+    exit: 0
     facts:
       <<: *not-restarted
       pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/124"]}}]}
       services:
         items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}]
-    why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
+    why: []
+  - id: no-strict-arp-with-a-bgp-vip
+    exit: 0
+    facts: {<<: [*not-restarted, *bgp], kube-proxy: *ipvs, bgpsessions: {items: []}}
   - id: no-strict-arp-anywhere
     exit: 1
     problems: 1
