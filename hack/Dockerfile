@@ -14,8 +14,7 @@ COPY hack/deps hack/lib.sh hack/sysroot hack/
 COPY hack/no-services hack/no-services
 RUN hack/deps image && hack/sysroot "$(dpkg --print-architecture)"
 COPY . .
-# Only the root file system is used, so the timestamp of hack/image's archive does not matter.
-RUN SOURCE_DATE_EPOCH=0 hack/image && mv "build/image/$(dpkg --print-architecture)" /rootfs
+RUN hack/image && mv "build/image/$(dpkg --print-architecture)" /rootfs
 
 FROM build AS build-plugin
 RUN hack/image --plugin

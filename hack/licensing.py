@@ -29,7 +29,7 @@ def is_copyleft(expression):
 def static_packages(packages, program):
     """Returns the packages that are statically linked into `program`, according to its linker map."""
     names = set()
-    for name in set(re.findall(r"^(/\S*\.a)\(", pathlib.Path(f"{program}.map").read_text(), re.M)):
+    for name in set(re.findall(r"^(/.*?\.a)\(", pathlib.Path(f"{program}.map").read_text(), re.M)):
         path = pathlib.Path(name).resolve()
         if path.is_relative_to(packages.root.resolve()):
             names.add("libcurl4t64" if path.name == "libcurl.a" else packages.owner_of(path))

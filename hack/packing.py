@@ -17,6 +17,7 @@ import os
 import pathlib
 import platform
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -60,10 +61,11 @@ Build = collections.namedtuple("Build", "version commit epoch source")
 RootFs = collections.namedtuple("RootFs", "directory packages names")
 
 
-def run(*words, **options):
+def run(*words, **variables):
     """Returns a command's output, or exits if the command fails. Reports the progress of a slow command."""
+    env = {**os.environ, "LC_ALL": "C", **variables}  # readelf and apt translate the output that we parse.
     start, name = time.monotonic(), pathlib.Path(words[0]).name
-    with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT, **options) as process:
+    with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT, env=env) as process:
         while process.returncode is None:
             try:
                 stdout, stderr = process.communicate(timeout=PROGRESS_INTERVAL_S)
@@ -102,6 +104,8 @@ def sysroot(arch):
 @contextlib.contextmanager
 def build_lock():
     """Locks build/cross, so that a concurrent build cannot replace its programs with those of another version."""
+    if any(path.exists() and not os.access(path, os.W_OK) for path in (ROOT / "build", ROOT / "build/cross")):
+        sys.exit(f"{sys.argv[0]}: build/ belongs to another user; run this command with sudo, or delete build/")
     (ROOT / "build/cross").mkdir(parents=True, exist_ok=True)
     with open(ROOT / "build/cross/lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -120,15 +124,15 @@ def compile_programs(arch, release="", static=False):
     # ccache makes source paths relative, so that other clones and the static build reuse the objects. These flags map
     # relative and absolute paths to the same __FILE__. Stripping at link time (-s) keeps the paths in the debug
     # information from affecting the build ID.
-    flags = f"-ffile-prefix-map={ROOT}=. -ffile-prefix-map={os.path.relpath(ROOT, tree)}=. -ffile-prefix-map={root}="
+    flags = shlex.join(f"-ffile-prefix-map={rule}" for rule in (f"{ROOT}=.", f"{os.path.relpath(ROOT, tree)}=.", f"{root}="))
     # Without -B, a native compiler links the host's C library. The linker maps name the static libraries that are used.
-    link = f"-s -B{root}/usr/lib/{TRIPLETS[arch]} -Wl,-Map=%"
+    link = shlex.join(["-s", f"-B{root}/usr/lib/{TRIPLETS[arch]}", "-Wl,-Map=%"])
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
         "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
         f"-DMETALLB_WERROR={'ON' if os.environ.get('CI') else ''}", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}",
         f"-DMETALLB_RELEASE={release}")
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],
-        env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1"})
+        CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
     stamp.write_text(str(root))
     out.mkdir(exist_ok=True)
     for name in programs:
@@ -140,7 +144,8 @@ def describe_build(arch, source=""):
     """Returns the version information of the latest build for `arch`."""
     text = (ROOT / "build/cross" / arch / "shared/lib/version/version.c").read_text()
     version, commit = re.findall(r'"(.*)";', text)
-    epoch = os.environ.get("SOURCE_DATE_EPOCH") or run("git", "log", "-1", "--format=%ct")
+    # A source archive has no commit.
+    epoch = os.environ.get("SOURCE_DATE_EPOCH") or (0 if commit == "unknown" else run("git", "log", "-1", "--format=%ct"))
     return Build(version, commit, int(epoch), source)
 
 

@@ -88,10 +88,11 @@ def test_documented_files_are_in_the_release(page):
 
 @pytest.mark.full
 def test_reproducible(tmp_path):
-    """The output depends neither on the location of the clone nor on the contents of the compiler cache."""
+    """The output depends on neither the location of the clone, the language, nor the contents of the compiler cache."""
     options = [] if SOAK else ["--arch", ARCH]
     first = release_from_clone(tmp_path / "a", *options)
-    second = release_from_clone(tmp_path / "another/clone", *options, CCACHE_DIR=str(tmp_path / "ccache"))
+    second = release_from_clone(tmp_path / "another/my clone", *options, CCACHE_DIR=str(tmp_path / "ccache"),
+                                LC_ALL="", LANG="C.UTF-8", LANGUAGE="fr")
     assert (first / "SHA256SUMS").read_text() == (second / "SHA256SUMS").read_text()
     assert_references(Release(VERSION, first), IMAGE, IMAGE)
 
