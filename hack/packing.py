@@ -399,7 +399,8 @@ def save_image(images, build, name, path, pinned=False):
 
 def emulator(arch):
     """Returns the emulator command for `arch`, or an empty list for the host architecture."""
-    return [] if arch == host_architecture() else [f"qemu-{TRIPLETS[arch].split('-')[0]}-static"]
+    name = f"qemu-{TRIPLETS[arch].split('-')[0]}"  # After Debian 13, the static build has no suffix.
+    return [] if arch == host_architecture() else [shutil.which(f"{name}-static") or name]
 
 
 def check_image(root, arch, build):

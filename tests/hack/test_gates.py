@@ -121,6 +121,17 @@ esac
     assert not (tmp_path / "installed").exists()
 
 
+@pytest.mark.parametrize("state", ["installed", "config-files"])
+def test_deps_accepts_virtual_packages(tmp_path, state):
+    """dpkg's database has one package, which provides the whole set unless it has been removed."""
+    (tmp_path / "status").write_text(f"Package: renamed\nStatus: install ok {state}\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: a\n"
+                                     "Provides: debootstrap (= 1), debian-archive-keyring\n")
+    (tmp_path / "apt-get").symlink_to(shutil.which("false"))
+    env = {**os.environ, "DPKG_ADMINDIR": tmp_path, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    result = subprocess.run([ROOT / "hack/deps", "debootstrap"], env=env, capture_output=True, text=True, check=False)
+    assert (result.returncode == 0) == (state == "installed"), result.stderr
+
+
 @pytest.mark.parametrize("step", ["--checks", "--getting-started"])
 def test_the_steps_of_test_debian_do_not_run_on_the_host(tmp_path, step):
     """They install packages and commit the working tree. The empty PATH keeps a regression from doing so."""

@@ -116,7 +116,7 @@ def emulate(root, arch):
     filters with SO_LOCK_FILTER, which QEMU's user mode lacks. hack/release has already started the foreign helper.
     """
     machine = {"arm64": "aarch64", "amd64": "x86_64"}[arch]
-    shutil.copy(f"/usr/bin/qemu-{machine}-static", root / "qemu")
+    shutil.copy(shutil.which(f"qemu-{machine}-static") or shutil.which(f"qemu-{machine}"), root / "qemu")
     for name in ("operator", "speaker", "metallb-canary", "kubectl-metallb"):
         (root / name).rename(root / f"{name}.arm64")
         subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/packaging/emulate.c"], check=True)
