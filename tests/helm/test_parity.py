@@ -199,5 +199,5 @@ def test_version():
     metadata = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert (metadata["version"], metadata["appVersion"]) == (version, version)
     for page in ROOT / "README.md", *ROOT.glob("docs/**/*.md"):
-        named = re.findall(r"(?:VERSION=|hack/release |metallb-c-(?:image-)?)(\d+\.\d+\.\d+)", page.read_text())
+        named = re.findall(r"(?:VERSION=|hack/release |metallb-(?:c-|c-image-)?)(\d+\.\d+\.\d+)", page.read_text())
         assert set(named) <= {version}, page

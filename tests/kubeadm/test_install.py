@@ -5,11 +5,13 @@ import contextlib
 import json
 import re
 import shutil
+import subprocess
 
 import pytest
 import yaml
 
 from tests.cluster import real, traffic
+from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready, wait_established
 from tests.e2e.data_plane.dataplane import pings
@@ -25,7 +27,7 @@ from .node_loss import next_hops
 
 pytestmark = requires(unavailable)
 
-GITOPS = "how-to/gitops"
+GITOPS, README = "how-to/gitops", "../README"
 # runc cannot start a speaker with these resources.
 UNSTARTABLE = {"requests": {"memory": "1Mi"}, "limits": {"memory": "1Mi"}}
 
@@ -149,7 +151,7 @@ def assert_broken_speaker_reported(admin):
 def test_getting_started_with_helm(admin):
     extract, version = docs.commands("getting-started", "Install the kubectl plugin")
     (admin.bin / "kubectl-metallb").unlink()
-    admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
+    admin.run(extract.removeprefix("sudo ").replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
     assert release.FIRST in admin.run(version)
 
     assert f"mode: {admin.cluster.proxy_mode}" in admin.follow("how-to/platforms", "kube-proxy in IPVS mode")
@@ -162,6 +164,41 @@ def test_getting_started_with_helm(admin):
 
     admin.follow("how-to/helm", "Change a value", "--wait")
     admin.wait(lambda: pings(admin.cluster.client(), L2_VIP), "echo replies from the VIP")
+
+
+@pytest.mark.full
+def test_readme(admin, frr):
+    """Follows the README in a copy of the source without Git, as from an archive."""
+    def commands(heading):
+        return [line.replace("sudo ", "") for line in docs.commands(README, heading)]
+
+    def provide_image(command):
+        subprocess.run(command, shell=True, cwd=admin.clone, check=True)
+        for node in admin.cluster.nodes:
+            node.shell(load, cwd=admin.clone / "build")
+
+    admin.clone = shutil.copytree(PROJECT, admin.home / "source", symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
+    build, load, *install = commands("Install")
+    provide_image(build)
+    for line in install:
+        admin.run(line)
+
+    manifest, example = admin.clone / "pool.yaml", docs.yaml_example(README, "Configure")
+    manifest.write_text(example)
+    assert [admin.run(line) for line in commands("Configure")][-1].startswith("web-")
+    admin.wait(lambda: len(next_hops(admin, L2_VIP)) == len(admin.cluster.nodes) - 1, "routes through all workers")
+    manifest.write_text(example.replace("192.168.1.242", "192.168.1.24"))
+    with pytest.raises(CommandError) as rejection:
+        admin.run(commands("Configure")[0])
+    assert " ".join(re.search(r"```text(.*?)```", docs.section(README, "Configure"), re.DOTALL)[1].split()) in str(rejection.value)
+
+    build, apply = commands("Upgrade")
+    provide_image(build)
+    with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as requests:
+        admin.run(apply)
+        admin.follow("how-to/upgrade", "Wait for the rollout")
+    assert [pod["spec"]["containers"][0]["image"] for pod in admin.ready_speakers()] == [build.split()[-1]] * len(admin.cluster.nodes)
+    assert requests.requests and not requests.failed()
 
 
 def test_attacks_fail_inside_the_speaker(admin):
@@ -335,6 +372,7 @@ def test_manifest_lifecycle(admin, frr):
     assert_confined(admin.cluster)
     bgp_vip = publish_over_bgp(admin)
 
+    admin.follow("how-to/upgrade", "Upgrade")
     admin.use_release(release.SECOND)
     with uninterrupted_traffic(admin, bgp_vip):
         admin.follow("how-to/upgrade", "Upgrade with the manifest")
@@ -345,7 +383,8 @@ def test_manifest_lifecycle(admin, frr):
 
         admin.use_release(release.FIRST)
         admin.follow("how-to/upgrade", "Upgrade with the manifest")
-        wait_for_rollout(admin, first)
+        admin.follow("how-to/upgrade", "Wait for the rollout")
+        assert admin.speakers_run(first)
 
     set_speaker_resources(admin, UNSTARTABLE)
     assert_broken_speaker_reported(admin)
