@@ -1445,7 +1445,7 @@ spec:
                 type: object
                 properties:
                   alwaysBlock:
-                    description: CIDRs that are never accepted from a router.
+                    description: Ignored, because metallb-c does not install frr-k8s. Set these CIDRs in frr-k8s itself.
                     type: array
                     items:
                       type: string
