@@ -59,7 +59,7 @@ spec:
                       description: The error in readable form.
                       type: string
                     previousVersionInUse:
-                      description: Whether the component still uses the object's last valid version, which it forgets when it restarts.
+                      description: Whether the component still uses the object's previous version, which it forgets when it restarts.
                       type: boolean
               unavailableFeatures:
                 description: Experimental. The enabled data plane features that do not work on a speaker's node.

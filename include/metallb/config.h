@@ -197,7 +197,7 @@ enum finding_severity { FINDING_ERROR, FINDING_TRANSIENT, FINDING_WARNING };
 enum finding_effect {
 	EFFECT_NONE,     /* the object itself: a warning, or an unsupported value with a fallback */
 	EFFECT_SKIPPED,  /* nothing */
-	EFFECT_PREVIOUS, /* the last valid version from the history */
+	EFFECT_PREVIOUS, /* the previous version from the history */
 	EFFECT_OVERLAP,  /* the pool, with config_pool.rejected */
 };
 
@@ -307,7 +307,11 @@ const struct config_pool *config_find_pool(const struct config *cfg, const char 
 const struct config_peer *config_find_peer(const struct config *cfg, const char *name);
 /* Returns the BFD profile with this name, borrowed from `cfg`, or NULL. */
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
-/* Returns the valid pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
+/*
+ * Returns the valid pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses.
+ * Unlike a rejected peer, which is dropped, a pool with config_pool.rejected is still announced.
+ * This function omits such pools, so use it to allocate, and config_pool_of_vip() to announce.
+ */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
 /*
  * Like config_pool_of(), for an IP in the status of a Service. While the pool that allocated the IP

@@ -16,7 +16,7 @@ struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* key of the label that names the node */
 
-/* The member of status.errors[] that is true while the object's last valid version is in use. */
+/* The member of status.errors[] that is true while the object's previous version is in use. */
 #define CONFIG_STATE_PREVIOUS      "previousVersionInUse"
 #define CONFIG_STATE_PREVIOUS_TEXT "the previous version is in use until the pod restarts"
 /* The kind in status.errors[] for a working speaker that stays unready to stop a rollout. */

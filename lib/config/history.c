@@ -4,7 +4,11 @@
  *
  * The first round of a build always has the stored objects, so a valid configuration applies
  * whatever the order of the edits was. Each further round replaces at least one rejected object
- * with its previous version. Previous versions take precedence, so they are accepted.
+ * with its previous version.
+ *
+ * Every validator must accept a previous version, even if a reference of it has disappeared or it
+ * conflicts with a newer object; see rounds_is_retained(). report_finish() discards a second
+ * rejection, so the object would be dropped, yet reported as in use.
  */
 #include <stdlib.h>
 #include <string.h>
