@@ -15,6 +15,7 @@ import pytest
 from tests.cluster import traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
+from tests.e2e.bgp.bgp_lab import MY_ASN, global_hops, host_prefix, paths, peer
 from tests.e2e.cli import plugin
 from tests.e2e.cli.doctor import PROXY
 from tests.e2e.data_plane.dataplane import backends, pings
@@ -23,10 +24,11 @@ from tests.e2e.data_plane.spread import UdpFlows, remote_buckets
 from tests.e2e.lab import SYSTEM
 from tests.kernel import debian, vm
 from tests.kernel.checks import (  # noqa: F401
-    PORTS, announce_from, assert_keeps_connections, check_vlan, check_vrf, lab_fixture, responders, streams, wait_flow_rules,
+    PORTS, announce_from, assert_keeps_connections, check_vlan, check_vrf, lab_fixture, only, responders, streams, wait_flow_rules,
     wait_served,
 )
 from tests.kernel.node import NICS, GuestNode
+from tests.support.bgp.routers import Frr
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
 
@@ -148,20 +150,26 @@ def test_ipvs_return_gateway(lab, guest):
     lab.api.patch("IPAddressPool", "lan", {"spec": {"returnGateways": None}}, SYSTEM)
 
 
+def add_endpoint(lab, service, node, ips):
+    """Creates the EndpointSlices for a pod with these IPv4 and IPv6 addresses, because their controller has stopped."""
+    for kind, ip in zip(("IPv4", "IPv6"), ips):
+        lab.api.request("POST", f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices", {
+            "metadata": {"name": f"{service}-{node.name}-{kind.lower()}", "labels": {"kubernetes.io/service-name": service}},
+            "addressType": kind,
+            "ports": [{"name": port["name"], "protocol": port["protocol"], "port": 8080} for port in PORTS],
+            "endpoints": [{"addresses": [ip], "nodeName": node.name, "conditions": {"ready": True}}],
+        })
+
+
 @pytest.fixture(name="guest_pod", scope="module")
 def _guest_pod(lab, guest):
     """Adds an endpoint on the guest to the Service "lan", and yields the hostname that the endpoint replies with. The
     endpoint's HTTP server runs on the host and routes its replies through the guest.
     """
     pod, client = lab.cluster.client("pod"), lab.cluster.client()
-    for kind, ip, peer_ip, gateway in ("IPv4", pod.ip4, client.ip4, guest.plan.ip4), ("IPv6", pod.ip6, client.ip6, guest.plan.ip6):
+    for peer_ip, gateway in zip((client.ip4, client.ip6), guest.addresses):
         pod.run(["ip", "route", "add", peer_ip, "via", gateway])
-        lab.api.request("POST", f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices", {
-            "metadata": {"name": f"guest-{kind.lower()}", "labels": {"kubernetes.io/service-name": "lan"}},
-            "addressType": kind,
-            "ports": [{"name": port["name"], "protocol": port["protocol"], "port": 8080} for port in PORTS],
-            "endpoints": [{"addresses": [ip], "nodeName": guest.name, "conditions": {"ready": True}}],
-        })
+    add_endpoint(lab, "lan", guest, (pod.ip4, pod.ip6))
     with subprocess.Popen([*pod.prefix, sys.executable, PROJECT / "tests/cluster/images/backend.py"]) as server:
         try:
             yield guest.wait(lambda: pod.curl(pod.ip4, 8080), "the server").split()[0]
@@ -193,6 +201,42 @@ def test_ipvs_spread_connections(lab, guest, guest_pod):
         connections.verify()
         announce_from(lab, guest, native)
     assert set(connections.backends.values()) == {guest_pod} and not connections.broken
+
+
+def test_ipvs_bgp(lab, guest, guest_pod):
+    """BGP with BFD serves both families and both policies. IPVS assigns each VIP to the node, but none becomes a next hop or the router ID."""
+    guest.use_proxy("ipvs")
+    router, local_pod = lab.cluster.client(), lab.cluster.client("pod")
+    (remote_pod,) = lab.cluster.pods(lab.namespace, app="web")
+    lab.pool("routed", ["203.0.113.240/28", "2001:db8:77::10/124"])
+    lab.custom("BGPAdvertisement", "routed", {"ipAddressPools": ["routed"]})
+    lab.custom("BFDProfile", "routed", {"receiveInterval": 3000, "transmitInterval": 1000, "detectMultiplier": 15})
+    vips = {}
+    for name, policy in ("elsewhere", "Local"), ("cluster", "Cluster"), ("local", "Local"):
+        lab.service(name, {"metallb.io/address-pool": "routed"}, ipFamilyPolicy="RequireDualStack", externalTrafficPolicy=policy, ports=PORTS)
+        add_endpoint(lab, name, lab.cluster.nodes[0], [item["ip"] for item in remote_pod["status"]["podIPs"]])
+        vips[name] = lab.wait_addresses(name, 2)
+    add_endpoint(lab, "local", guest, (local_pod.ip4, local_pod.ip6))
+    # kube-proxy updates the health check last, after IPVS and iptables.
+    port = lab.get("local")["spec"]["healthCheckNodePort"]
+    lab.cluster.wait_for(lambda: all(router.curl(ip, port) for ip in guest.addresses), vm.TIMEOUT_S, "kube-proxy's rules", interval=3)
+
+    sessions = list(zip("46", guest.addresses, (router.ip4, router.ip6)))
+    neighbors = [{"address": node_ip, "local": ip, "asn": MY_ASN, "families": family, "hold": 90, "bfd": ""} for family, node_ip, ip in sessions]
+    with contextlib.closing(Frr(router.ns, neighbors, bfd="!")) as frr:
+        frr.start()
+        for i, (family, node_ip, router_ip) in enumerate(sessions):
+            peer(lab, router_ip, f"tor{family}", bfdProfile="routed", nodeSelectors=only(guest))
+            guest.wait(lambda: frr.bfd_session(node_ip).get("status") == "up", f"BFD over IPv{family}")
+            for name, pod in ("cluster", remote_pod["metadata"]["name"]), ("local", guest_pod):
+                vip = vips[name][i]
+                reply = guest.wait(lambda: router.curl(vip), f"an HTTP reply from {vip}")
+                assert (router_ip in reply) == (name == "local"), "only policy Local keeps the client's IP"
+                assert backends(router, vip) == {pod}
+                assert global_hops(paths(frr, host_prefix(vip))) == {node_ip}
+                assert vip in guest.run("ipvsadm -Lnc"), "the requests did not go through IPVS"
+            assert not frr.route(host_prefix(vips["elsewhere"][i]))
+            assert frr.neighbor(node_ip)["remoteRouterId"] not in guest.run("ip address show kube-ipvs0")
 
 
 def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
