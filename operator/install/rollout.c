@@ -48,11 +48,20 @@ static char *describe_waiting(struct json_object *container_spec, struct json_ob
 	return xstrdup("pod is starting");
 }
 
+struct json_object *pod_unready_container(struct json_object *pod)
+{
+	struct json_object *containers = json_at(pod, "status", "containerStatuses");
+
+	json_for_each (containers, container)
+		if (!json_flag(container, "ready"))
+			return container;
+	return json_item(containers, 0);
+}
+
 char *pod_not_ready_reason(struct json_object *pod)
 {
 	struct json_object *status = kube_json_get(pod, "status");
-	struct json_object *container_spec =
-		json_item(kube_json_get(status, "containerStatuses"), 0);
+	struct json_object *container_spec = pod_unready_container(pod);
 	struct json_object *state = kube_json_get(container_spec, "state");
 	struct json_object *waiting = kube_json_get(state, "waiting");
 	struct json_object *terminated = kube_json_get(state, "terminated");

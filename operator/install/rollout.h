@@ -22,6 +22,11 @@ struct speaker_pod {
  * the node in its node affinity.
  */
 const char *pod_target_node(struct json_object *pod);
+/*
+ * Returns the status of the pod's first unready container, or else of its first container, or NULL.
+ * An injected sidecar can precede our container.
+ */
+struct json_object *pod_unready_container(struct json_object *pod);
 /* Returns why the pod is not ready, or "" if it is. The caller frees the text. */
 char *pod_not_ready_reason(struct json_object *pod);
 

@@ -218,7 +218,7 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 
 json_object *pod_creation_warning(const struct facts *f, json_object *pod)
 {
-	json_object *container = json_item(json_at(pod, "status", "containerStatuses"), 0);
+	json_object *container = pod_unready_container(pod);
 	json_object *newest = NULL;
 
 	if (!json_is(json_at(container, "state", "waiting"), "reason", "ContainerCreating"))
@@ -261,7 +261,7 @@ char *lease_holder_pod(json_object *lease)
 
 bool pod_is_starting(const struct facts *f, json_object *pod)
 {
-	json_object *container = json_item(json_at(pod, "status", "containerStatuses"), 0);
+	json_object *container = pod_unready_container(pod);
 	usec_t at;
 
 	return !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp") &&

@@ -34,6 +34,10 @@ static void test_pods(void **state)
 		 "image i:1 cannot be pulled (ImagePullBackOff: no)"},
 		{POD(CONTAINER("{'waiting':{'reason':'ErrImagePull'}}")),
 		 "image i:1 cannot be pulled (ErrImagePull)"},
+		{POD("{'containerStatuses':[{'image':'sidecar','ready':true,'state':{'running':{}}}"
+		     ","
+		     "{'image':'i:1','state':{'waiting':{'reason':'ErrImagePull'}}}]}"),
+		 "image i:1 cannot be pulled (ErrImagePull)"},
 		{POD(CONTAINER(
 			 "{'waiting':{'reason':'CreateContainerConfigError','message':'secret'}}")),
 		 "container failed to start (CreateContainerConfigError: secret)"},
