@@ -18,6 +18,7 @@ from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.docs.documented_routers import DocumentedFrr
 from tests.helm import metallb
 from tests.support import crashes, sandbox
+from tests.support.bgp.routers import Frr
 
 from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM
@@ -40,6 +41,16 @@ def helm3_missing():
 def frr(kubeadm):
     """FRR on the router, configured as in docs/how-to/bgp.md."""
     with contextlib.closing(DocumentedFrr(kubeadm.router.ns, [{}], bfd=" ")) as router:
+        router.start()
+        yield router
+    kubeadm.router.ns.ip("nexthop flush", "route flush proto bgp")
+
+
+@pytest.fixture
+def plain_router(kubeadm):
+    """FRR on the router, without a password or filters."""
+    neighbors = [{"address": node.bgp_ip4, "asn": 64512, "families": "4"} for node in kubeadm.nodes]
+    with contextlib.closing(Frr(kubeadm.router.ns, neighbors, asn=64513)) as router:
         router.start()
         yield router
     kubeadm.router.ns.ip("nexthop flush", "route flush proto bgp")
@@ -167,7 +178,7 @@ def test_getting_started_with_helm(admin):
 
 
 @pytest.mark.full
-def test_readme(admin, frr):
+def test_readme(admin, plain_router):
     """Follows the README in a copy of the source without Git, as from an archive."""
     def commands(heading):
         return [line.replace("sudo ", "") for line in docs.commands(README, heading)]
