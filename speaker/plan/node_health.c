@@ -255,6 +255,11 @@ void node_health_tick(struct node_health *n, usec_t now)
 	n->replan |=
 		alone && !n->receives_alone && health_state_count(n->ctx->health, NODE_DOWN) > 0;
 	n->receives_alone = alone;
+	/* The quorum also changes without a transition, when a peer misses some polls. */
+	if (n->partitioned != node_health_may_be_partitioned(n->ctx->health)) {
+		n->partitioned = !n->partitioned;
+		n->replan = true;
+	}
 	if (round) {
 		n->round_at = now + CHECK_ROUND;
 		if (n->first_rounds_left > 0)
@@ -273,7 +278,8 @@ void node_health_tick(struct node_health *n, usec_t now)
 
 usec_t node_health_deadline(const struct node_health *n)
 {
-	if (n->status_dirty || n->replan)
+	if (n->status_dirty || n->replan ||
+	    n->partitioned != node_health_may_be_partitioned(n->ctx->health))
 		return 0;
 	usec_t due = MIN(n->links.due, n->return_paths.due);
 
@@ -281,6 +287,11 @@ usec_t node_health_deadline(const struct node_health *n)
 }
 
 /* ---- queries ---- */
+
+bool node_health_may_be_partitioned(const struct health *h)
+{
+	return health_state_count(h, NODE_DOWN) > 0 && health_quorum(h) != QUORUM_MAJORITY;
+}
 
 bool node_health_use_hash_election(const struct plan_context *ctx)
 {

@@ -31,6 +31,7 @@ struct node_health {
 	unsigned first_rounds_left; /* See node_health_awaits_check(). */
 	bool status_dirty;
 	bool receives_alone;        /* responder_receives_alone(), as of the last tick */
+	bool partitioned;           /* node_health_may_be_partitioned(), as of the last tick */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
 	unsigned faults;            /* the enum node_fault bits that were last logged */
@@ -60,6 +61,8 @@ void node_health_tick(struct node_health *n, usec_t now);
 /* Returns when to call node_health_tick(); 0 if work is pending. */
 usec_t node_health_deadline(const struct node_health *n);
 
+/* Reports whether a peer is Down while this node reaches no majority. A change sets `replan`. */
+bool node_health_may_be_partitioned(const struct health *h);
 /*
  * Reports whether all speakers must use MetalLB's hash election, because one of them is MetalLB's
  * or has heartbeats turned off.

@@ -6,6 +6,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
+#include "speaker/plan/node_health.h"
 #include "speaker/plan/vips.h"
 
 /*
@@ -54,7 +55,7 @@ static const char *const cause_texts[CAUSE_NONE] = {
  */
 static bool may_be_alive(const struct plan_context *ctx, const struct health_node *node)
 {
-	if (node->state != NODE_DOWN || health_quorum(ctx->health) == QUORUM_MAJORITY)
+	if (node->state != NODE_DOWN || !node_health_may_be_partitioned(ctx->health))
 		return false;
 	const struct node *object = cache_find(ctx->cache, API_NODE, NULL, node->name);
 
