@@ -123,8 +123,7 @@ void install_plan_done(struct install_plan *p, enum install_task_id task,
 		       const struct kube_result *result, usec_t now);
 /* Returns the cached resourceVersion of the last step's target; see writer_spec.version. */
 const char *install_plan_version(struct install_plan *p, enum install_task_id task);
-/* Reports whether the task has applied the current spec of the MetalLB resource, which must exist.
- */
+/* Reports whether the task has applied the current spec of p->metallb, which must not be NULL. */
 bool install_task_is_finished(const struct install_plan *p, enum install_task_id task);
 
 /* Returns a static error message if an RBAC object that speakers need is missing, else NULL. */
@@ -167,8 +166,7 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
  */
 bool install_handle_missing_resource(struct install_plan *p, usec_t now,
 				     struct write_request *step);
-/* Reports whether the MetalLB resource, which must be missing, has existed and has no speakers
- * left. */
+/* Reports whether the missing MetalLB resource has existed, and its speakers have been deleted. */
 bool install_is_removed(struct install_plan *p);
 /* Deletes the current task's objects that the operator has created and that are not in `wanted`. */
 bool install_prune(struct install_plan *p, struct write_request *step,

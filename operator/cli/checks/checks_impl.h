@@ -152,8 +152,7 @@ void check_migration(struct checker *ck);
 
 /* ---- checks/frr_k8s.c ---- */
 
-/* Reports what a migration from MetalLB's bundled frr-k8s still needs. Part of check_migration().
- */
+/* Reports what a migration from the bundled frr-k8s still needs. Part of check_migration(). */
 void check_frr_k8s_preparation(struct checker *ck);
 
 /* Reports the FRRConfigurations and the bundled frr-k8s that our speakers no longer use. */

@@ -144,8 +144,7 @@ static bool awaits_new_speaker(const struct facts *f, const char *node, json_obj
 	return !json_is(kube_json_get(pod, "status"), "phase", "Running");
 }
 
-/* After a manual deletion, a speaker that has not seen the object would wait for frr-k8s to return.
- */
+/* After a manual deletion, a speaker that has not seen the object would wait for frr-k8s. */
 static void report_stale(struct checker *ck, json_object *o, const char *node)
 {
 	const char *name = kube_meta_str(o, "name"), *ns = kube_meta_str(o, "namespace");

@@ -476,8 +476,7 @@ const char *check_gitops_tool(json_object *workload)
 	if (*render_annotation(workload, "argocd.argoproj.io/tracking-id") ||
 	    kube_json_get(labels, "argocd.argoproj.io/instance"))
 		return "Argo CD";
-	/* Argo CD 2 only sets the instance label, and renders a chart without creating a release.
-	 */
+	/* Argo CD 2 only sets the instance label, and renders a chart without a release. */
 	bool is_rendered = check_is_from_chart(workload) &&
 			   !*render_annotation(workload, "meta.helm.sh/release-name");
 
