@@ -11,7 +11,10 @@
 #include <string.h>
 
 #include "metallb/json.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
+
+#define CRD_DEPTH_MAX 64 /* JSON nesting; the same limit as in the API client */
 
 static struct json_object *copy_of(struct json_object *o)
 {
@@ -166,4 +169,39 @@ enum crd_action crd_plan(struct json_object *live, struct json_object *desired_j
 	json_object_object_del(kube_json_get(o, "metadata"), "managedFields");
 	*update = json_object_get(o);
 	return CRD_WRITE;
+}
+
+static void disown_field(struct json_object *patch, struct json_object *managers, size_t i,
+			 const char *field)
+{
+	struct json_object *entry = json_item(managers, i);
+
+	if (!json_is(entry, "manager", OPERATOR_MANAGER) ||
+	    !kube_json_get(json_at(entry, "fieldsV1", "f:spec"), field))
+		return;
+	_cleanup_free_ char *manager = xasprintf("/metadata/managedFields/%zu/manager", i);
+	_cleanup_free_ char *path =
+		xasprintf("/metadata/managedFields/%zu/fieldsV1/f:spec/%s", i, field);
+
+	json_append(patch, "{'op':'test', 'path':%s, 'value':%s}", manager, OPERATOR_MANAGER);
+	json_append(patch, "{'op':'remove', 'path':%s}", path);
+}
+
+struct json_object *crd_plan_disown(const char *text)
+{
+	/* The client's parser skips managedFields. */
+	struct json_tokener *parser = json_tokener_new_ex(CRD_DEPTH_MAX);
+
+	if (!parser)
+		abort();
+	_cleanup_(json_putp) struct json_object *crd = json_tokener_parse_ex(parser, text, -1);
+	_cleanup_(json_putp) struct json_object *patch = json_new("[]");
+	struct json_object *managers = json_at(crd, "metadata", "managedFields");
+
+	json_tokener_free(parser);
+	for (size_t i = 0; i < json_length(managers); i++) {
+		disown_field(patch, managers, i, "f:names");
+		disown_field(patch, managers, i, "f:versions");
+	}
+	return json_length(patch) > 0 ? json_object_get(patch) : NULL;
 }

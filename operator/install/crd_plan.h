@@ -27,4 +27,14 @@ enum crd_action {
 enum crd_action crd_plan(struct json_object *live, struct json_object *desired_json,
 			 struct json_object **update);
 
+/*
+ * Returns a JSON patch that removes the operator as the field manager of spec.names and
+ * spec.versions, or NULL if it manages neither. `text` is the API server's JSON of the CRD. The
+ * caller owns the patch.
+ *
+ * Writing a field makes the operator its manager. A later server-side apply of another version of
+ * the CRD, such as an upgrade or a rollback with Helm 4, would then fail with a conflict.
+ */
+struct json_object *crd_plan_disown(const char *text);
+
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fetches each CRD, then creates it or upgrades it (crd_plan.c) with its resourceVersion as a
- * precondition. Requests run one at a time. Failures are reported and retried.
+ * precondition, and gives up the ownership of the written fields. Requests run one at a time.
+ * Failures are reported and retried.
  */
 #include "operator/install/crds.h"
 
@@ -21,7 +22,8 @@
 
 /* One of the embedded CRDs. */
 struct crd {
-	struct json_object *live; /* the result of the preceding GET, or NULL */
+	struct json_object *live;   /* the result of the preceding GET, or NULL */
+	struct json_object *disown; /* crd_plan_disown() of the preceding response */
 	bool absent, up_to_date;
 	char *error; /* the last request error, or NULL */
 };
@@ -98,11 +100,16 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		step->verb = WRITER_APPLY;
 		step->manager = OPERATOR_MANAGER;
 		buf_add_str(&step->body, render_text(desired_json));
-	} else if (!crd->live) {
-		step->verb = WRITER_GET;
-	} else if ((action = crd_plan(crd->live, desired_json, &desired)) == CRD_WRITE) {
+	} else if (crd->live &&
+		   (action = crd_plan(crd->live, desired_json, &desired)) == CRD_WRITE) {
 		step->verb = WRITER_UPDATE;
 		buf_add_str(&step->body, render_text(desired));
+	} else if (crd->disown) {
+		step->verb = WRITER_JSON_PATCH;
+		step->manager = OPERATOR_MANAGER;
+		buf_add_str(&step->body, render_text(crd->disown));
+	} else if (!crd->live) {
+		step->verb = WRITER_GET;
 	} else {
 		if (action == CRD_NEWER)
 			log_info("skipping CRD that is newer than this operator", "name",
@@ -110,7 +117,8 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		mark_up_to_date(c, crd);
 	}
 	json_object_put(crd->live);
-	crd->live = NULL;
+	json_object_put(crd->disown);
+	crd->live = crd->disown = NULL;
 	crd->absent = false;
 	json_object_put(desired);
 	json_object_put(desired_json);
@@ -124,12 +132,17 @@ static void done(void *user, const char *key, enum write_verb verb,
 
 	if (verb == WRITER_GET && result->ok) {
 		crd->live = json_object_get(result->body);
+		crd->disown = crd_plan_disown(result->text);
 	} else if (verb == WRITER_GET && result->status == 404) {
 		crd->absent = true;
+	} else if (verb == WRITER_JSON_PATCH && result->ok) {
+		mark_up_to_date(c, crd);
 	} else if (result->ok) {
 		log_info(verb == WRITER_APPLY ? "CRD created" : "CRD upgraded", "name",
 			 kube_meta_str(result->body, "name"), NULL);
-		mark_up_to_date(c, crd);
+		crd->disown = crd_plan_disown(result->text);
+		if (!crd->disown)
+			mark_up_to_date(c, crd);
 	} else if (result->status != 409) {
 		free(crd->error);
 		crd->error = xstrdup(result->message);
@@ -166,6 +179,7 @@ struct crds *crds_free(struct crds *c)
 	writer_free(c->writer);
 	for (size_t i = 0; i < embedded_crds_n; i++) {
 		json_object_put(c->items[i].live);
+		json_object_put(c->items[i].disown);
 		free(c->items[i].error);
 	}
 	free(c->items);

@@ -261,6 +261,24 @@ def test_crds_are_upgraded_and_never_downgraded(lab, installed):
         store(current)
 
 
+def test_upgraded_crd_can_be_applied_on_the_server(lab, installed):
+    """Helm 4 uses server-side apply without force, which fails if the operator has become the field manager of the schema."""
+    name = "l2advertisements.metallb.io"
+    current = installed.get("CustomResourceDefinition", name)["spec"]
+    other = json.loads(json.dumps(current))
+    other["versions"][0]["schema"]["openAPIV3Schema"]["description"] = "of another release"
+    other["names"]["shortNames"] = ["other"]
+
+    def apply(spec, *flags):
+        crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": name}, "spec": spec}
+        return installed.kubectl("apply", "--server-side", "--field-manager=helm", *flags, "-f", "-", stdin=json.dumps(crd), check=False)
+
+    assert apply(other, "--force-conflicts")
+    with lab.hand_over():
+        installed.wait_for(lambda: installed.get("CustomResourceDefinition", name)["spec"] == current, 20, "the CRD to be upgraded")
+    installed.wait_for(lambda: apply(other, "--dry-run=server"), 20, "an apply without conflicts")
+
+
 def test_missing_crd_is_recreated(lab, installed):
     """The next leader recreates a deleted CRD, so that objects of that kind can be created again."""
     name = "communities.metallb.io"

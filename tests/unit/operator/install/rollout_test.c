@@ -387,6 +387,29 @@ static void test_crd_values(void **state)
 	}
 }
 
+static void test_crd_disown(void **state)
+{
+	_cleanup_(json_putp) json_object *expected = json_new(
+		"[{'op':'test', 'path':'/metadata/managedFields/2/manager', "
+		"'value':'metallb-operator'},"
+		"{'op':'remove', 'path':'/metadata/managedFields/2/fieldsV1/f:spec/f:versions'}]");
+
+	(void)state;
+	for (size_t i = 0; i < embedded_crds_n; i++) {
+		_cleanup_(json_putp) json_object *crd = crd_parse(embedded_crds[i].text);
+
+		assert_null(crd_plan_disown(json_object_to_json_string(crd)));
+		json_set(crd, "{'metadata':{'managedFields':["
+			      "{'manager':'helm', 'fieldsV1':{'f:spec':{'f:names':{}}}}, 7,"
+			      "{'manager':'metallb-operator', "
+			      "'fieldsV1':{'f:spec':{'f:conversion':{}, 'f:versions':{}}}}]}}");
+		_cleanup_(json_putp) json_object *patch =
+			crd_plan_disown(json_object_to_json_string(crd));
+
+		assert_true(json_object_equal(patch, expected));
+	}
+}
+
 static void test_embedded_crds(void **state)
 {
 	(void)state;
@@ -457,6 +480,7 @@ int main(void)
 		cmocka_unit_test(test_extra_conditions),
 		cmocka_unit_test(test_crds),
 		cmocka_unit_test(test_crd_values),
+		cmocka_unit_test(test_crd_disown),
 		cmocka_unit_test(test_embedded_crds),
 	};
 
