@@ -6,6 +6,7 @@
  */
 #include "operator/install/install_plan.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -283,6 +284,29 @@ static bool reconcile_webhook_policy(struct install_plan *p, struct write_reques
 
 /* ---- the operator's Deployments ---- */
 
+/*
+ * Applying the overrides replaces the leader, so the Deployment itself records the write.
+ * Otherwise, each new leader would repeat the write, and a policy that is not idempotent would turn
+ * that into another rollout. Unlike in other kinds, a changed annotation always increments the
+ * generation.
+ */
+static bool apply_overrides(struct install_plan *p, struct write_request *step,
+			    struct install_object *o, const struct render_object *desired)
+{
+	int64_t generation = json_int_at(o->live, "metadata", "generation");
+	_cleanup_free_ char *next = xasprintf("%" PRId64, generation + 1);
+
+	if (strtoll(render_annotation(o->live, RENDER_GENERATION), NULL, 10) == generation)
+		o->written = fingerprint(o->live);
+	if (!needs_apply(o, desired))
+		return false;
+	json_set(json_at(desired->json, "metadata", "annotations"), "{%s:%s}", RENDER_GENERATION,
+		 next);
+	apply(p, step, o, desired->json);
+	step->state_hash = hash_text(HASH_START, desired->checksum);
+	return true;
+}
+
 static bool reconcile_deployment(struct install_plan *p, struct write_request *step,
 				 const struct render_deployment *d)
 {
@@ -307,7 +331,8 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 	snprintf(desired.checksum, sizeof(desired.checksum), "%s",
 		 render_annotation(json, RENDER_CHECKSUM));
 	/* Extra list entries are not drift, because the administrator manages the Deployment. */
-	planned = (!*desired.checksum || needs_apply(o, &desired)) && apply(p, step, o, json);
+	planned =
+		*desired.checksum ? apply_overrides(p, step, o, &desired) : apply(p, step, o, json);
 	json_object_put(json);
 	return planned;
 }

@@ -38,6 +38,8 @@
 #define RENDER_IMAGE "metallb.io/applied-image"
 /* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
 #define RENDER_ORIGINAL_VALUES "metallb.io/original-values"
+/* Annotation on the operator's Deployments: the generation that resulted from the last apply. */
+#define RENDER_GENERATION "metallb.io/applied-generation"
 
 extern const struct kube_resource render_pod_monitors, render_service_monitors;
 

@@ -72,10 +72,9 @@ def rewrites_images(name, spec):
     container["image"] = f"mirror.example.com/{name}/{container['image'].rpartition('/')[2]}"
 
 
-def differs_each_time(name, spec):
-    if name == "speaker":
-        put_first(spec["containers"][-1], "env", {"name": "REQUEST", "value": uuid.uuid4().hex})
-        spec["tolerations"].append({"key": "policy", "operator": "Exists"})
+def differs_each_time(_, spec):
+    put_first(spec["containers"][-1], "env", {"name": "REQUEST", "value": uuid.uuid4().hex})
+    spec.setdefault("tolerations", []).append({"key": "policy", "operator": "Exists"})
 
 
 @pytest.mark.parametrize("edit", [adds_variable, rewrites_images, differs_each_time, adds_sidecar_volume_and_limit])
