@@ -40,6 +40,9 @@ struct kube_result {
 	const char *continue_token;
 };
 
+/* Reports whether the result is a 403 that no admission webhook or admission policy has caused. */
+bool kube_result_lacks_permission(const struct kube_result *result);
+
 typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
 
 /*

@@ -471,14 +471,6 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		next_status(s, key, now, step);
 }
 
-/* A 403 from an admission webhook has no details, and one from an admission policy has causes. */
-static bool lacks_permission(const struct kube_result *result)
-{
-	struct json_object *details = kube_json_get(result->body, "details");
-
-	return result->status == 403 && details && !kube_json_get(details, "causes");
-}
-
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
@@ -491,7 +483,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 	if (result->ok)
 		return;
 	/* The API writer logs the error. */
-	set_failure(&s->failures[task], result->message, lacks_permission(result));
+	set_failure(&s->failures[task], result->message, kube_result_lacks_permission(result));
 	s->failures[task].conflict = result->status == 404 || result->status == 409 ||
 				     (result->status == 422 && verb == WRITER_JSON_PATCH);
 }

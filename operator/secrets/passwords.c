@@ -19,7 +19,7 @@ struct password_sync {
 	struct writer *writer;
 	struct secret_owner owner;
 	char *error;    /* the last write error, or NULL */
-	bool forbidden; /* The last request failed with a 403. */
+	bool forbidden; /* The last request lacked an RBAC permission. */
 	bool done;
 };
 
@@ -115,7 +115,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 	(void)key;
 	if (verb == WRITER_GET)
 		secret_owner_fetched(&ps->owner, result);
-	ps->forbidden = result->status == 403;
+	ps->forbidden = kube_result_lacks_permission(result);
 	if (!result->ok)
 		set_state(ps, result->message, false);
 }

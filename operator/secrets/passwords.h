@@ -29,7 +29,7 @@ bool password_sync_is_done(const struct password_sync *ps);
 bool password_sync_cannot_list(const struct password_sync *ps);
 /* Returns the read or write error that keeps the Secret from being synced (borrowed), or "". */
 const char *password_sync_error(const struct password_sync *ps);
-/* Reports whether that error is a 403. */
+/* Reports whether that error is a missing RBAC permission. */
 bool password_sync_is_forbidden(const struct password_sync *ps);
 
 #endif

@@ -56,7 +56,7 @@ def admission_policy(cluster, rule):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         undo.callback(server.shutdown)
         bundle = base64.b64encode(pki.path("ca.crt").read_bytes()).decode()
-        resources = ["configmaps", "daemonsets", "deployments", "networkpolicies", "pods", "services"]
+        resources = ["configmaps", "daemonsets", "deployments", "networkpolicies", "pods", "secrets", "services"]
         webhook = {
             "name": "policy.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
             "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": SYSTEM}},

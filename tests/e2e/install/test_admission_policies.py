@@ -111,3 +111,18 @@ def test_stuck_step_is_reported_and_blocks_no_other(bare, kind, name, status):
         text = "against the policy" if status else f"{kind} {name} does not reach its desired state"
         assert_reported(bare, "Available" if name == "canary" else "Degraded", text)
     assert_converges(bare, outdated)
+
+
+def test_denied_password_copy_is_not_blamed_on_rbac(bare):
+    def rule(item, _):
+        if item["kind"] == "Secret":
+            raise Denied(403)
+
+    spec = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.9", "passwordSecret": {"name": "tor"}}
+    with admission_policy(bare, rule):
+        bare.apply({"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM}, "spec": spec})
+        try:
+            bare.wait_for(lambda: true_condition(bare, "Degraded"), 30, "the condition Degraded")
+            assert_reported(bare, "Degraded", "against the policy")
+        finally:
+            bare.api.delete("BGPPeer", "tor", SYSTEM)
