@@ -40,7 +40,7 @@ struct kube_result {
 	const char *continue_token;
 };
 
-/* Reports whether the result is a 403 that no admission webhook or admission policy has caused. */
+/* Reports whether the result is a 403 from authorization, not from an admission policy or quota. */
 bool kube_result_lacks_permission(const struct kube_result *result);
 
 typedef void (*kube_done_fn)(void *user, const struct kube_result *result);

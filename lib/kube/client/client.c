@@ -260,14 +260,6 @@ static bool retry_schedule(struct kube_call *call, const struct http_result *end
 	return true;
 }
 
-/* A 403 from an admission webhook has no details, and one from an admission policy has causes. */
-bool kube_result_lacks_permission(const struct kube_result *result)
-{
-	struct json_object *details = kube_json_get(result->body, "details");
-
-	return result->status == 403 && details && !kube_json_get(details, "causes");
-}
-
 static void on_done(void *user, const struct http_result *end)
 {
 	struct kube_call *call = user;

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "metallb/kube_client.h"
+
 /* Appends untrusted text, truncated and with control characters replaced by spaces. */
 static void add_untrusted_text(struct buf *out, const char *text, size_t len)
 {
@@ -69,4 +71,10 @@ void kube_failure_format(const struct kube_failure *f, struct buf *out)
 		buf_add_str(out, ": ");
 		add_untrusted_text(out, f->text, f->text_len);
 	}
+}
+
+/* The authorizer and RBAC's escalation check both start their reason with the user's name. */
+bool kube_result_lacks_permission(const struct kube_result *result)
+{
+	return result->status == 403 && strcasestr(result->message, " is forbidden: user \"");
 }

@@ -15,6 +15,7 @@
 
 #include "lib/kube/client/parse.h"
 #include "lib/kube/client/status.h"
+#include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 
 static void test_paths(void **state)
@@ -178,6 +179,27 @@ static void test_long_message_is_truncated(void **state)
 	buf_fini(&out);
 }
 
+static void test_missing_permission(void **state)
+{
+	static const struct {
+		const char *message;
+		bool lacks_permission;
+	} cases[] = {
+		{"secrets \"a\" is forbidden: User \"b\" cannot patch resource \"secrets\"", true},
+		{"roles \"a\" is forbidden: user \"b\" (groups=[]) is attempting to grant", true},
+		{"secrets \"a\" is forbidden: exceeded quota: b, requested: secrets=1", false},
+		{"secrets \"a\" is forbidden: ValidatingAdmissionPolicy 'b' with binding", false},
+		{"admission webhook \"a\" denied the request: against the policy", false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct kube_result result = {.status = 403, .message = cases[i].message};
+
+		assert_int_equal(kube_result_lacks_permission(&result), cases[i].lacks_permission);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +210,7 @@ int main(void)
 		cmocka_unit_test(test_json_text),
 		cmocka_unit_test(test_failures),
 		cmocka_unit_test(test_long_message_is_truncated),
+		cmocka_unit_test(test_missing_permission),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
