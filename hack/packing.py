@@ -123,8 +123,8 @@ def compile_programs(arch, release="", static=False):
     print(f"Compiling {'the static plugin' if static else 'the programs'} for {arch}", file=sys.stderr)
     # ccache makes source paths relative, so that other clones and the static build reuse the objects. These flags map
     # relative and absolute paths to the same __FILE__. Stripping at link time (-s) keeps the paths in the debug
-    # information from affecting the build ID.
-    flags = shlex.join(f"-ffile-prefix-map={rule}" for rule in (f"{ROOT}=.", f"{os.path.relpath(ROOT, tree)}=.", f"{root}="))
+    # information from affecting the build ID. CMake would strip quotes at both ends of the value.
+    flags = " ".join(f"-ffile-prefix-map={shlex.quote(rule)}" for rule in (f"{ROOT}=.", f"{os.path.relpath(ROOT, tree)}=.", f"{root}="))
     # Without -B, a native compiler links the host's C library. The linker maps name the static libraries that are used.
     link = shlex.join(["-s", f"-B{root}/usr/lib/{TRIPLETS[arch]}", "-Wl,-Map=%"])
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",

@@ -7,6 +7,7 @@ With METALLB_SOAK=1, the builds for both architectures must be reproducible.
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -88,11 +89,15 @@ def test_documented_files_are_in_the_release(page):
 
 @pytest.mark.full
 def test_reproducible(tmp_path):
-    """The output depends on neither the location of the clone, the language, nor the contents of the compiler cache."""
+    """The output depends on neither the paths of the clone and the sysroot, the language, nor the contents of the compiler cache."""
+    # The second build downloads the newest packages, so make the first check for them too.
+    sysroot = pathlib.Path(subprocess.check_output([ROOT / "hack/sysroot", ARCH], text=True).strip())
+    for stamp in sysroot.parents[1].glob("sysroot-*/latest"):
+        os.utime(stamp, (0, 0))
     options = [] if SOAK else ["--arch", ARCH]
     first = release_from_clone(tmp_path / "a", *options)
     second = release_from_clone(tmp_path / "another/my clone", *options, CCACHE_DIR=str(tmp_path / "ccache"),
-                                LC_ALL="", LANG="C.UTF-8", LANGUAGE="fr")
+                                XDG_CACHE_HOME=str(tmp_path / "my cache"), LC_ALL="", LANG="C.UTF-8", LANGUAGE="fr")
     assert (first / "SHA256SUMS").read_text() == (second / "SHA256SUMS").read_text()
     assert_references(Release(VERSION, first), IMAGE, IMAGE)
 
