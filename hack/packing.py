@@ -130,7 +130,7 @@ def compile_programs(arch, release="", static=False):
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
         "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
         f"-DMETALLB_WERROR={'ON' if os.environ.get('CI') else ''}", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}",
-        f"-DMETALLB_RELEASE={release}")
+        f"-DMETALLB_RELEASE={release}", "-DCMAKE_SKIP_RPATH=ON")
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],
         CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
     stamp.write_text(str(root))
