@@ -90,6 +90,23 @@ static void test_another_source_ip_ends_the_wait(void **state)
 	establish(s);
 }
 
+static void test_another_interface_ends_the_wait(void **state)
+{
+	struct session *s = *state;
+	const struct ip neighbor = ip_of("fe80::2");
+
+	s->cfg.address = (struct ip){0};
+	s->cfg.interface = "eth1";
+	configure(s);
+	bgp_peer_discovered(s->peer, &neighbor, 1, s->now);
+	daemon_confirm(s);
+	s->cfg.interface = "eth2";
+	configure(s);
+	bgp_peer_discovered(s->peer, &neighbor, 2, s->now);
+	check(s, NULL);
+	assert_true(will_connect(s));
+}
+
 static void test_predecessor_causes_no_wait(void **state)
 {
 	struct session *s = *state;
@@ -134,6 +151,16 @@ static void test_takeover_does_not_cover_later_peers(void **state)
 	daemon_confirm(s);
 	check_after(s, SEC, NULL);
 	assert_false(will_connect(s));
+}
+
+static void test_takeover_inherits_only_working_sessions(void **state)
+{
+	struct session *s = *state;
+
+	configure(s);
+	bgp_router_take_over(&s->router);
+	check(s, &no_session);
+	assert_false(bgp_peer_is_taking_over(s->peer));
 }
 
 static void test_session_that_is_older_than_the_peer(void **state)
@@ -254,9 +281,11 @@ int main(void)
 		SESSION_TEST(test_no_connection_beside_a_foreign_session),
 		SESSION_TEST(test_daemon_has_time_to_restart),
 		SESSION_TEST(test_another_source_ip_ends_the_wait),
+		SESSION_TEST(test_another_interface_ends_the_wait),
 		SESSION_TEST(test_predecessor_causes_no_wait),
 		SESSION_TEST(test_takeover_from_a_slow_daemon_causes_no_wait),
 		SESSION_TEST(test_takeover_does_not_cover_later_peers),
+		SESSION_TEST(test_takeover_inherits_only_working_sessions),
 		SESSION_TEST(test_session_that_is_older_than_the_peer),
 		SESSION_TEST(test_other_programs_cause_no_wait),
 		SESSION_TEST(test_established_session_is_never_closed),

@@ -29,6 +29,7 @@ static const char network[] = "PATH=$PATH:/usr/sbin:/sbin ip -batch - <<END\n"
 			      "link set lo up\n"
 			      "address add 192.0.2.1/32 dev lo\n"
 			      "address add 192.0.2.2/32 dev lo\n"
+			      "address add 169.254.0.2/32 dev lo\n"
 			      "address add 2001:db8::1/128 dev lo nodad\n"
 			      "address add 2001:db8::2/128 dev lo nodad\n"
 			      "END";

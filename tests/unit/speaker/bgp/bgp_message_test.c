@@ -278,6 +278,8 @@ static const struct update_case update_cases[] = {
 	{"MP_UNREACH_NLRI truncated", "80 0f 02 0002", "", false, BGP_UPDATE_RESET},
 	{"MP_UNREACH_NLRI twice", "80 0f 03 000201 80 0f 03 000201", "", false, BGP_UPDATE_RESET},
 	{"another family", ORIGIN PATH4 "80 0e 05 0019 46 00 00", "", false, BGP_UPDATE_OK},
+	{"VPN-IPv4 withdrawal", "80 0f 12 0001 80 70 800000 0000fc0000000001 c63364", "", false,
+	 BGP_UPDATE_OK},
 };
 
 static size_t update_body(const struct update_case *c, uint8_t body[2 * HEX_MAX])
@@ -348,6 +350,18 @@ static void test_update_lengths(void **state)
 				 c->name, info.action, info.error.subcode, info.eor,
 				 info.n_withdrawn, info.error.detail);
 	}
+}
+
+static void test_long_attribute_is_truncated_in_the_error(void **state)
+{
+	uint8_t body[4008] = {0};
+	struct bgp_update_info info;
+
+	(void)state;
+	hex_decode("0000 0fa4 50 63 0fa0", body); /* an unknown well-known attribute */
+	bgp_update_check(body, sizeof(body), true, false, &info);
+	assert_int_equal(info.error.subcode, BGP_UPD_WELL_KNOWN);
+	assert_int_equal(info.error.data_len, sizeof(info.error.data));
 }
 
 /* ---- NOTIFICATION ---- */
@@ -546,6 +560,7 @@ int main(void)
 		cmocka_unit_test(test_truncated_opens),
 		cmocka_unit_test(test_updates),
 		cmocka_unit_test(test_update_lengths),
+		cmocka_unit_test(test_long_attribute_is_truncated_in_the_error),
 		cmocka_unit_test(test_notifications),
 		cmocka_unit_test(test_router_advertisements),
 		cmocka_unit_test(test_backend_defaults),

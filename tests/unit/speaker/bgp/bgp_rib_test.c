@@ -140,6 +140,23 @@ static void test_incremental_updates(void **state)
 	bgp_rib_fini(&rib);
 }
 
+static void test_order_of_routes_does_not_matter(void **state)
+{
+	const struct bgp_route r[] = {route("10.0.0.3/32", 0), route("10.0.0.1/32", 0),
+				      route("10.0.0.2/32", 0)};
+	const struct bgp_route reversed[] = {r[2], r[1], r[0]};
+	struct bgp_rib rib;
+
+	(void)state;
+	bgp_rib_init(&rib);
+	start_synced(&rib);
+	bgp_rib_set(&rib, r, 3);
+	assert_int_equal(drain(&rib, T0).reach, 3);
+	bgp_rib_set(&rib, reversed, 3);
+	assert_int_equal(drain(&rib, T0).messages, 0);
+	bgp_rib_fini(&rib);
+}
+
 static void test_packing(void **state)
 {
 	enum { N = 10000 };
@@ -190,6 +207,23 @@ static void test_routes_never_wait(void **state)
 		t = drain(&rib, now);
 		assert_int_equal(t.messages, 1);
 		assert_int_equal(t.withdrawn, 1);
+	}
+	bgp_rib_fini(&rib);
+}
+
+/* A drain or a new next hop must reach the router at once. */
+static void test_resending_never_waits(void **state)
+{
+	struct bgp_route r = route("10.0.0.1/32", 0);
+	struct bgp_rib rib;
+
+	(void)state;
+	bgp_rib_init(&rib);
+	start_synced(&rib);
+	bgp_rib_set(&rib, &r, 1);
+	for (size_t i = 0; i < 2 * BGP_PACE_BURST; i++) {
+		bgp_rib_resend(&rib, BGP_FAMILY_V4);
+		assert_int_equal(drain(&rib, T0).reach, 1);
 	}
 	bgp_rib_fini(&rib);
 }
@@ -362,8 +396,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_link_bandwidth),
 		cmocka_unit_test(test_incremental_updates),
+		cmocka_unit_test(test_order_of_routes_does_not_matter),
 		cmocka_unit_test(test_packing),
 		cmocka_unit_test(test_routes_never_wait),
+		cmocka_unit_test(test_resending_never_waits),
 		cmocka_unit_test(test_attributes_are_paced),
 		cmocka_unit_test(test_pacing_ends_with_the_route),
 		cmocka_unit_test(test_peer_rib_converges),

@@ -561,6 +561,16 @@ static void test_timeouts(void **state)
 		       "down: hold timer expired: no message from the peer for 90 s\n");
 }
 
+static void test_configured_keepalive_interval(void **state)
+{
+	struct session *s = *state;
+
+	s->cfg.keepalive_s = 5;
+	restart_established(s);
+	advance(s, 5 * SEC);
+	expect_sent(s, 0, "keepalive");
+}
+
 /* The reason for a lost session is not reported again until 30 minutes have passed. */
 static void test_repeated_errors(void **state)
 {
@@ -600,6 +610,7 @@ int main(void)
 		SESSION_TEST(test_received_notifications),
 		SESSION_TEST(test_connection_errors),
 		SESSION_TEST(test_timeouts),
+		SESSION_TEST(test_configured_keepalive_interval),
 		SESSION_TEST(test_repeated_errors),
 	};
 
