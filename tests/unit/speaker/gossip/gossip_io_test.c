@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The limits on unauthenticated TCP connections to the gossip port, over loopback.
+ * Gossip over loopback TCP: the limits on unauthenticated connections, and joining.
  */
 #include <errno.h>
 #include <linux/sockios.h>
@@ -24,11 +24,14 @@ static struct rig {
 	int clients[ACCEPTED_MAX + 1];
 	size_t n_clients, n_drops;
 	const char *drop_reason;
+	struct swim_output joined;
 } rig;
 
 static void on_output(void *user, const struct swim_output *o)
 {
 	(void)user;
+	if (o->type == SWIM_OUT_JOINED)
+		rig.joined = *o;
 	if (o->type != SWIM_OUT_DROP)
 		return;
 	rig.n_drops++;
@@ -151,6 +154,39 @@ static void test_connection_limit_evicts_the_oldest_idle_stream(void **state)
 	assert_only_eviction(rig.clients[1], "too many connections");
 }
 
+/* Joins the member at `to`. Returns NULL or the error. */
+static const char *join(const struct sockaddr_storage *to)
+{
+	uint16_t port;
+	struct ip addr = sockaddr_to_ip(to, &port);
+
+	swim_join(gossip_swim(rig.gossip), clock_now(), &addr, port);
+	gossip_flush(rig.gossip);
+	run_until(rig.loop, rig.joined.type == SWIM_OUT_JOINED);
+	assert_true(ip_eq(&rig.joined.addr, &addr) && rig.joined.port == port);
+	return rig.joined.reason;
+}
+
+/* The member joins itself, and so runs both ends of the connection. */
+static void test_join(void **state)
+{
+	(void)state;
+	assert_null(join(&rig.listener));
+}
+
+static void test_refused_join_fails_before_the_timeout(void **state)
+{
+	struct ip loopback = ip_of("127.0.0.1");
+	struct sockaddr_storage closed;
+	int fd = socket_bound(SOCK_STREAM, &loopback, 0);
+
+	(void)state;
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&closed, &(socklen_t){sizeof(closed)}),
+			 0);
+	assert_string_equal(join(&closed), "no response");
+	close(fd);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -158,6 +194,8 @@ int main(void)
 		TEST(test_largest_stream_exceeds_the_buffer_limit),
 		TEST(test_new_stream_evicts_the_largest),
 		TEST(test_connection_limit_evicts_the_oldest_idle_stream),
+		TEST(test_join),
+		TEST(test_refused_join_fails_before_the_timeout),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -251,6 +251,121 @@ static void test_only_the_matching_ack_counts(void **state)
 	}
 }
 
+static void test_response_in_single_bytes(void **state)
+{
+	(void)state;
+	for (int encrypted = 0; encrypted < 2; encrypted++) {
+		_cleanup_(buf_fini) struct buf reply = {0};
+		const char *key = encrypted ? "k" : "";
+		struct swim *a = member(0, key), *b = member(1, key);
+
+		swim_join(a, 0, &b->cfg.addr, PORT);
+		struct swim_output o = next_dial(a);
+
+		accept_stream(b, &o.data, 0, &reply);
+		for (size_t len = 0; len <= reply.len; len++)
+			assert_int_equal(swim_stream_response(a, 0, o.id, reply.data, len, false),
+					 len < reply.len ? SWIM_STREAM_MORE : SWIM_STREAM_CLOSE);
+		assert_true(swim_member_is_usable(a, "b"));
+		buf_fini(&o.data);
+		swim_free(a);
+		swim_free(b);
+	}
+}
+
+/* Starts a probe whose direct ping times out. Returns the ID of the TCP ping. */
+static uint32_t probe_without_direct_ack(struct swim *s)
+{
+	swim_probe_start(s, s->probe.ends_at);
+	swim_probe_tick(s, swim_probe_deadline(s));
+	struct swim_output o = next_dial(s);
+
+	buf_fini(&o.data);
+	return o.id;
+}
+
+/* A relay's nack shows that the target is at fault, so this node does not slow down its probes. */
+static void test_probe_results(void **state)
+{
+	static const struct {
+		enum gsp_type type;
+		uint32_t offset;
+		enum gsp_state state;
+		unsigned health_score;
+	} cases[] = {
+		{GSP_ACK, 0, GSP_ST_ALIVE, 0},
+		{GSP_ACK, 1, GSP_ST_SUSPECT, 1},
+		{GSP_NACK, 0, GSP_ST_SUSPECT, 0},
+		{GSP_NACK, 1, GSP_ST_SUSPECT, 1},
+	};
+	struct swim_config third = config(1, "");
+
+	(void)state;
+	strcpy(third.name, "c");
+	third.addr = ip_of("192.0.2.3");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct swim *a = member(0, ""), *b = member(1, ""),
+			    *c = swim_new(&third, &source, 0);
+		struct swim_member target;
+
+		join(a, b);
+		join(a, c);
+		probe_without_direct_ack(a);
+		deliver(a, cases[i].type,
+			&(struct gsp_msg){.seq_no = a->probe.seq_no + cases[i].offset});
+		swim_probe_tick(a, a->probe.ends_at);
+		assert_true(swim_member_find(a, a->probe.target, &target));
+		assert_int_equal(target.state, cases[i].state);
+		/* A late ack does not count. */
+		deliver(a, GSP_ACK, &(struct gsp_msg){.seq_no = a->probe.seq_no});
+		assert_int_equal(swim_health_score(a), cases[i].health_score);
+		swim_free(a);
+		swim_free(b);
+		swim_free(c);
+	}
+}
+
+static void test_successful_probe_restores_health(void **state)
+{
+	struct swim *a = member(0, ""), *b = member(1, "");
+
+	(void)state;
+	join(a, b);
+	swim_suspect(a, 0, "a");
+	assert_int_equal(swim_health_score(a), 1);
+	swim_probe_start(a, 0);
+	deliver(a, GSP_ACK, &(struct gsp_msg){.seq_no = a->probe.seq_no});
+	assert_int_equal(swim_health_score(a), 0);
+	swim_free(a);
+	swim_free(b);
+}
+
+static void test_blocked_udp_is_reported(void **state)
+{
+	struct swim *a = member(0, ""), *b = member(1, "");
+	struct swim_member m;
+
+	(void)state;
+	join(a, b);
+	for (int probes = 1; probes <= TCP_ONLY_MAX + 1; probes++) {
+		_cleanup_(buf_fini) struct buf ack = {0};
+		uint32_t id = probe_without_direct_ack(a);
+
+		gsp_encode(GSP_ACK, &(struct gsp_msg){.seq_no = a->probe.seq_no}, &ack);
+		swim_stream_response(a, a->probe.timeout_at, id, ack.data, ack.len, true);
+		swim_probe_tick(a, a->probe.ends_at);
+		assert_int_equal(count(a, SWIM_OUT_UPDATE), probes == TCP_ONLY_MAX);
+		assert_true(swim_member_find(a, "b", &m) && m.state == GSP_ST_ALIVE);
+		assert_int_equal(m.udp_blocked, probes >= TCP_ONLY_MAX);
+	}
+	probe_without_direct_ack(a);
+	deliver(a, GSP_ACK, &(struct gsp_msg){.seq_no = a->probe.seq_no});
+	assert_int_equal(count(a, SWIM_OUT_UPDATE), 1);
+	assert_true(swim_member_find(a, "b", &m) && !m.udp_blocked);
+	swim_free(a);
+	swim_free(b);
+}
+
 static void test_limits(void **state)
 {
 	_cleanup_(buf_fini) struct buf reply = {0};
@@ -282,6 +397,19 @@ static void test_limits(void **state)
 	swim_free(b);
 }
 
+static void test_drained_output_queue_does_not_grow(void **state)
+{
+	struct swim *a = member(0, "");
+
+	(void)state;
+	for (int i = 0; i < 100; i++) {
+		deliver(a, GSP_PING, &(struct gsp_msg){.node = swim_text("b")});
+		assert_int_equal(count(a, SWIM_OUT_DROP), 1);
+	}
+	assert_true(a->cap_out < 100);
+	swim_free(a);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -292,7 +420,12 @@ int main(void)
 		cmocka_unit_test(test_known_keys_are_forgotten),
 		cmocka_unit_test(test_pings_name_their_target),
 		cmocka_unit_test(test_only_the_matching_ack_counts),
+		cmocka_unit_test(test_response_in_single_bytes),
+		cmocka_unit_test(test_probe_results),
+		cmocka_unit_test(test_successful_probe_restores_health),
+		cmocka_unit_test(test_blocked_udp_is_reported),
 		cmocka_unit_test(test_limits),
+		cmocka_unit_test(test_drained_output_queue_does_not_grow),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -509,6 +509,25 @@ static void test_confirmations(void **state)
 	}
 }
 
+static void test_each_suspicion_counts_its_own_confirmations(void **state)
+{
+	struct swim *s = engine();
+
+	(void)state;
+	deliver_alive(s, START, "b", 1, 3);
+	deliver_alive(s, START, "c", 1, 4);
+	for (uint32_t inc = 1; inc <= 2; inc++) {
+		deliver_alive(s, START, "v", inc, 2);
+		deliver_accusation(s, START, GSP_SUSPECT, "v", inc, "b");
+		deliver_accusation(s, START, GSP_SUSPECT, "v", inc, "c");
+	}
+	swim_tick(s, START + 11380 * MS);
+	assert_true(swim_member_is_usable(s, "v"));
+	swim_tick(s, START + 11381 * MS);
+	assert_false(swim_member_is_usable(s, "v"));
+	swim_free(s);
+}
+
 static void test_leave(void **state)
 {
 	struct swim *s = engine();
@@ -520,6 +539,7 @@ static void test_leave(void **state)
 	drain(s);
 	assert_false(swim_has_left(s));
 	swim_leave(s, START);
+	assert_false(swim_has_left(s)); /* The leave message is still queued. */
 	drain(s);
 	run_until(s, START + 2 * USEC_PER_SEC, &sum);
 	assert_true(swim_has_left(s));
@@ -527,6 +547,7 @@ static void test_leave(void **state)
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
 	deliver_alive(s, START + 2 * USEC_PER_SEC, "self", 99, 1); /* Leaving is final. */
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
+	assert_int_equal(inc, 1); /* A refutation would revive this node for the other members. */
 	swim_free(s);
 }
 
@@ -826,6 +847,20 @@ static void test_ping_on_demand(void **state)
 	swim_free(other);
 }
 
+static void test_ping_through_another_member(void **state)
+{
+	struct swim *s = engine();
+	struct ip addr = addr_of(3);
+
+	(void)state;
+	deliver_alive(s, START, "relay", 1, 2);
+	swim_ping(s, START, "other", &addr, 7946, false);
+	assert_int_equal(drain(s).packets, 1);
+	swim_ping(s, START, "other", &addr, 7946, true);
+	assert_int_equal(drain(s).packets, 2);
+	swim_free(s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -835,6 +870,7 @@ int main(void)
 		cmocka_unit_test(test_wrong_key),
 		cmocka_unit_test(test_suspicion_timeout),
 		cmocka_unit_test(test_confirmations),
+		cmocka_unit_test(test_each_suspicion_counts_its_own_confirmations),
 		cmocka_unit_test(test_leave),
 		cmocka_unit_test(test_leave_alone),
 		cmocka_unit_test(test_merge),
@@ -844,6 +880,7 @@ int main(void)
 		cmocka_unit_test(test_stream_with_invalid_length),
 		cmocka_unit_test(test_formulas),
 		cmocka_unit_test(test_ping_on_demand),
+		cmocka_unit_test(test_ping_through_another_member),
 	};
 	struct json_object *root =
 		json_object_from_file(SOURCE_DIR "/tests/vectors/memberlist/vectors.json");
