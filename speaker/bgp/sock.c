@@ -349,8 +349,30 @@ static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
 	bgp_io_sync(b);
 }
 
+static const struct bgp_listener *listener_find(const struct bgp *b, int family, const char *vrf)
+{
+	struct list *pos;
+
+	list_for_each (pos, &b->listeners) {
+		const struct bgp_listener *l = container_of(pos, struct bgp_listener, link);
+
+		if (l->family == family && strcmp(l->vrf, vrf) == 0)
+			return l;
+	}
+	return NULL;
+}
+
+/*
+ * The listener of the default VRF is bound to no device, so it reserves the port in all VRFs. It
+ * gets SO_REUSEPORT only when another VRF needs the port, so that its bind() detects other daemons.
+ */
 static int listener_open(const struct bgp *b, int family, const char *vrf)
 {
+	const struct bgp_listener *unbound = listener_find(b, family, "");
+
+	if (unbound &&
+	    setsockopt(unbound->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int)) < 0)
+		return -errno;
 	int fd = helper_open_socket(&(struct socket_spec){SOCKET_BGP_LISTENER,
 							  family == AF_INET6 ? IP_V6 : IP_V4,
 							  .device = vrf, .port = b->listen_port});
@@ -388,14 +410,9 @@ void bgp_listeners_free(struct bgp *b)
 
 static void listener_add(struct bgp *b, int family, const char *vrf)
 {
-	struct list *pos;
-
-	list_for_each (pos, &b->listeners) {
-		struct bgp_listener *l = container_of(pos, struct bgp_listener, link);
-
-		if (l->family == family && strcmp(l->vrf, vrf) == 0)
-			return;
-	}
+	/* The default VRF must come first; see listener_open(). */
+	if (listener_find(b, family, vrf) || (*vrf && !listener_find(b, family, "")))
+		return;
 	int fd = listener_open(b, family, vrf);
 
 	if (fd < 0) {

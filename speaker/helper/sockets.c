@@ -127,7 +127,10 @@ static int listener_open(const struct socket_spec *s)
 
 	if (fd < 0)
 		return fd;
+	/* The listener of a VRF shares its port with that of the default VRF. */
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
+	    (s->device && *s->device &&
+	     setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)) < 0) ||
 	    (s->family == IP_V6 &&
 	     setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0) ||
 	    bind(fd, (const struct sockaddr *)&address, len) < 0)
