@@ -2,6 +2,7 @@
 """The cluster and the checks that the tests of all kernels share."""
 
 import contextlib
+import socket
 import time
 
 import pytest
@@ -14,6 +15,7 @@ from tests.support.bgp.routers import Frr
 
 VLAN_VIP, BGP_VIP, VRF_VIP = "192.0.2.100", "198.51.100.1", "203.0.113.100"
 PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
+LISTEN_PORT = 1179
 
 
 @pytest.fixture(name="lab", scope="module")
@@ -22,7 +24,8 @@ def lab_fixture():
     with Cluster(nodes=1, faults=False) as cluster:
         install(cluster)
         # An emulated node can stall for longer than the default heartbeatTimeout.
-        cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"heartbeatTimeout": "10s"}}}, SYSTEM)
+        settings = {"heartbeatTimeout": "10s", "bgpListenPort": LISTEN_PORT}
+        cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": settings}}, SYSTEM)
         set_keep_connections(cluster, True)
         lab = Lab(cluster)
         lab.backend("web", replicas=1)
@@ -133,7 +136,9 @@ def bfd_router(lab, guest, machine, node_ip, **spec):
 
 
 def check_vrf(lab, guest):
-    """A router that is reachable only in a VRF gets HTTP replies from a BGP VIP and a layer 2 VIP. BFD runs in both VRFs."""
+    """A router that is reachable only in a VRF gets HTTP replies from a BGP VIP and a layer 2 VIP. BFD runs in both VRFs,
+    and the speaker listens in the router's.
+    """
     local, router = "203.0.113.1", guest.attach(4, "203.0.113.2")
     guest.run("ip link add red up type vrf table 10", "ip link set eth4 master red up", f"ip address add {local}/24 dev eth4")
     lab.custom("BFDProfile", "slow", {"receiveInterval": 2000, "transmitInterval": 1000, "detectMultiplier": 10})
@@ -141,6 +146,7 @@ def check_vrf(lab, guest):
     with default_vrf, bfd_router(lab, guest, router, local, vrf="red") as frr:
         lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
         assert guest.wait(lambda: frr.route(f"{BGP_VIP}/32"), "the route")["next_hops"] == {local}
+        router.ns.call(lambda: socket.create_connection((local, LISTEN_PORT), 10)).close()
         # The pods are in the default VRF. Leak routes between the VRFs only now, to prove that the BGP session came up
         # without leaked routes.
         pods = lab.cluster.nodes[0].plan
