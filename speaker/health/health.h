@@ -87,7 +87,8 @@ struct health_observer {
 			      usec_t now);
 	/*
 	 * Called when a record of this node or of an active peer changes. An empty value means that
-	 * the record was deleted or that the peer is no longer active.
+	 * the record was deleted or that the peer is no longer active. Also called for the status,
+	 * links, subnets and gateways of a restarting peer, because that peer may still own VIPs.
 	 */
 	void (*on_record)(void *user, const struct health_node *node, enum record_type type,
 			  const char *key, struct rd value);

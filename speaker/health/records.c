@@ -108,6 +108,13 @@ static size_t record_cost(const char *key, size_t len)
 	return len > 0 ? RECORD_OVERHEAD + strlen(key) + len : 0;
 }
 
+/* Reports whether records of this type also count while the node's speaker is restarting. */
+static bool describes_node(enum record_type type)
+{
+	return type == RECORD_STATUS || type == RECORD_LINK || type == RECORD_SUBNET ||
+	       type == RECORD_NO_GATEWAY;
+}
+
 /* Stores a copy of a node's record, or deletes the record if `value` is empty. */
 static void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 			  struct rd value)
@@ -144,6 +151,8 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 	}
 	if (own || node_is_active(p->node.state))
 		notify(h, p, id.text, existed, value);
+	else if (p->node.state == NODE_RESTARTING && describes_node(type))
+		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, type, key, value);
 }
 
 /* Keeps a past burst of interfaces from slowing elections. */

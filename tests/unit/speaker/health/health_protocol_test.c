@@ -1541,8 +1541,12 @@ static void test_observer_sees_the_records_of_active_peers(void **state)
 	tallies_reset();
 	publish(A, RECORD_BGP, "b", "\1", 1);
 	assert_int_equal(rig.added, 0);
+	publish(A, RECORD_SUBNET, "a", "\2", 1); /* A restarting peer's links still count. */
+	assert_int_equal(rig.added, 1);
+	tallies_reset();
 	status_publish(A, PHASE_READY, FAULT_LINK, FLAG_NO_NETWORK);
-	assert_true(rig.added == 4 && health_count(rig.h, RECORD_BGP, "b") == 1);
+	/* The new status, and then all four records. */
+	assert_true(rig.added == 1 + 4 && health_count(rig.h, RECORD_BGP, "b") == 1);
 }
 
 static void test_own_records(void **state)
