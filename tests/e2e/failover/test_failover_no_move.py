@@ -134,7 +134,7 @@ def test_speaker_replaced_while_its_watches_are_stalled(testbed):
     ports = [line.split()[3].rsplit(":", 1)[1] for line in sockets if '"speaker"' in line]
     assert ports, sockets
     with testbed.undisturbed():
-        with rules(testbed.owner.ns, "input", f"tcp sport {testbed.api_ports} tcp dport {cni.nft_set(ports)} drop"):
+        with rules(testbed.owner.ns, "input", f"tcp sport {testbed.cluster.pod_api_port} tcp dport {cni.nft_set(ports)} drop"):
             cases.delete_pods(testbed, "speaker", [testbed.owner])
         wait_installed(testbed.cluster)
 
