@@ -69,6 +69,16 @@ json_object *json_verbatim(const char *text);
 /* Releases *value. For use with _cleanup_(). */
 void json_putp(json_object **value);
 
+/* ---- parsing ---- */
+
+#define KUBE_JSON_DEPTH_MAX 64 /* the deepest nesting that is accepted from the API server */
+
+/*
+ * Parses a response of the API server, including the managedFields that the client omits from its
+ * results. Returns a new reference, or NULL if `text` is NULL or malformed.
+ */
+json_object *kube_json_parse_full(const char *text);
+
 /*
  * ---- reading ----
  *

@@ -302,6 +302,20 @@ void json_putp(json_object **value)
 	json_object_put(*value);
 }
 
+/* ---- parsing ---- */
+
+json_object *kube_json_parse_full(const char *text)
+{
+	json_tokener *tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
+
+	if (!tokener)
+		abort();
+	json_object *value = json_tokener_parse_ex(tokener, text ? text : "", -1);
+
+	json_tokener_free(tokener);
+	return value;
+}
+
 /* ---- reading ---- */
 
 json_object *kube_json_get(json_object *o, const char *name)

@@ -14,8 +14,6 @@
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 
-#define CRD_DEPTH_MAX 64 /* JSON nesting; the same limit as in the API client */
-
 static struct json_object *copy_of(struct json_object *o)
 {
 	struct json_object *copy = NULL;
@@ -189,16 +187,10 @@ static void disown_field(struct json_object *patch, struct json_object *managers
 
 struct json_object *crd_plan_disown(const char *text)
 {
-	/* The client's parser skips managedFields. */
-	struct json_tokener *parser = json_tokener_new_ex(CRD_DEPTH_MAX);
-
-	if (!parser)
-		abort();
-	_cleanup_(json_putp) struct json_object *crd = json_tokener_parse_ex(parser, text, -1);
+	_cleanup_(json_putp) struct json_object *crd = kube_json_parse_full(text);
 	_cleanup_(json_putp) struct json_object *patch = json_new("[]");
 	struct json_object *managers = json_at(crd, "metadata", "managedFields");
 
-	json_tokener_free(parser);
 	for (size_t i = 0; i < json_length(managers); i++) {
 		disown_field(patch, managers, i, "f:names");
 		disown_field(patch, managers, i, "f:versions");

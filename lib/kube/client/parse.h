@@ -8,10 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct json_object;
-struct json_tokener;
-
-#define KUBE_JSON_DEPTH_MAX 64
+#include "metallb/json.h"
 
 /* State for finding the end of an object or array in chunked input. Initialize to zero. */
 struct kube_json_scan {

@@ -207,8 +207,7 @@ static bool is_own_manager(const char *name, const char *program)
 
 void reverts_format_managers(const char *list, const char *program, struct buf *out)
 {
-	/* The client's parser skips managedFields. */
-	_cleanup_(json_putp) json_object *parsed = json_tokener_parse(list ? list : "");
+	_cleanup_(json_putp) json_object *parsed = kube_json_parse_full(list);
 	_cleanup_(table_fini) struct table seen = {0};
 	json_object *entries = NULL;
 
