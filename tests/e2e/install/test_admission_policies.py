@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The operator converges beside admission policies, and reports the steps that they keep from finishing."""
 
+import contextlib
 import subprocess
 import uuid
 
@@ -14,6 +15,7 @@ from tests.e2e.install.policies import Denied, admission_policy
 from tests.e2e.lab import SYSTEM, install
 
 WORKLOADS = [("DaemonSet", "speaker"), ("DaemonSet", "canary"), ("Deployment", "controller"), ("Deployment", "webhook-server")]
+PASSWORD_COPY = "metallb-speaker-passwords"
 WAIT = ["timeout", "150", PROGRAM, "wait"]
 
 
@@ -113,16 +115,34 @@ def test_stuck_step_is_reported_and_blocks_no_other(bare, kind, name, status):
     assert_converges(bare, outdated)
 
 
-def test_denied_password_copy_is_not_blamed_on_rbac(bare):
+def policy_against_secrets(cluster):
     def rule(item, _):
         if item["kind"] == "Secret":
             raise Denied(403)
 
+    return admission_policy(cluster, rule)
+
+
+@contextlib.contextmanager
+def quota_without_secrets(cluster):
+    metadata = {"name": "no-secrets", "namespace": SYSTEM}
+    cluster.api.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": {"secrets": "0"}}})
+    try:
+        cluster.wait_for(lambda: cluster.get("ResourceQuota", metadata["name"], SYSTEM).get("status"), 30, "the quota's status")
+        cluster.api.delete("Secret", PASSWORD_COPY, SYSTEM)
+        yield
+    finally:
+        cluster.api.delete("ResourceQuota", metadata["name"], SYSTEM)
+
+
+@pytest.mark.parametrize("obstacle, text", [(policy_against_secrets, "against the policy"), (quota_without_secrets, "exceeded quota")])
+def test_denied_password_copy_is_not_blamed_on_rbac(bare, obstacle, text):
     spec = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.9", "passwordSecret": {"name": "tor"}}
-    with admission_policy(bare, rule):
+    with obstacle(bare):
         bare.apply({"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM}, "spec": spec})
         try:
             bare.wait_for(lambda: true_condition(bare, "Degraded"), 30, "the condition Degraded")
-            assert_reported(bare, "Degraded", "against the policy")
+            assert_reported(bare, "Degraded", text)
         finally:
             bare.api.delete("BGPPeer", "tor", SYSTEM)
+    subprocess.run(WAIT, env=bare.kubectl_env(), check=True)
