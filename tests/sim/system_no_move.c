@@ -58,6 +58,14 @@ static void restart_speakers_slow_api(struct trial *t)
 	t->s.api_latency = 0;
 }
 
+/* With many VLANs, the peers receive a new speaker's links in several heartbeats, and lose some. */
+static void restart_speakers_with_loss(struct trial *t)
+{
+	t->s.loss = 5;
+	restart_speakers_slow_api(t);
+	t->s.loss = 0;
+}
+
 static void short_pauses(struct trial *t)
 {
 	for (unsigned round = 0; round < 10; round++) {
@@ -85,6 +93,27 @@ static void link_blips(struct trial *t)
 		/* Blips of the second interface follow each other closely. */
 		trial_observe(t, round % 4 == 3 ? 2 * S : rand_between(s, 50 * MS, 400 * MS));
 	}
+}
+
+/* The same for the second interface, while a new speaker reports its links but is not ready. */
+static void link_blips_during_restart(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned incarnation = s->nodes[t->victim].incarnation;
+
+	node_terminate(s, t->victim, true);
+	while (s->nodes[t->victim].speaker)
+		trial_observe(t, 100 * MS);
+	api_set_unreachable(s, t->victim, true);
+	node_start(s, t->victim);
+	for (unsigned round = 0; round < 20; round++) {
+		second_nic_set(s, t->victim, round % 2 ? NIC_ABSENT : NIC_NO_CARRIER);
+		sim_run(s, rand_between(s, 10 * MS, SHORT_PAUSE - MS));
+		second_nic_set(s, t->victim, NIC_UP);
+		trial_observe(t, rand_between(s, 50 * MS, 400 * MS));
+	}
+	api_set_unreachable(s, t->victim, false);
+	speaker_await(t, t->victim, incarnation);
 }
 
 /* Gossip declares a node dead no sooner than 4 s after it has begun to suspect the node. */
@@ -373,11 +402,14 @@ const struct failover_scenario no_move_scenarios[] = {
 	{"restart-speakers", restart_speakers, .networks = 1},
 	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
 	{"restart-speakers-slow-api", restart_speakers_slow_api},
+	{"restart-speakers-vlans", restart_speakers_with_loss, .networks = NETWORKS_MAX,
+	 .every = 5},
 	{"crash-all-speakers", crash_all_speakers},
 	{"short-pauses", short_pauses},
 	{"pause-without-heartbeats", pause_without_heartbeats, .hash_owners = true,
 	 .no_heartbeats = true},
 	{"link-blips", link_blips, .networks = 2},
+	{"link-blips-during-restart", link_blips_during_restart, .networks = 2},
 	{"scale-up-without-proxy", scale_up_without_proxy},
 	{"scale-up-without-api", scale_up_without_api},
 	{"etcd-restore", etcd_restore},
