@@ -30,6 +30,8 @@
 
 /* How long after becoming ready a speaker may leave a VIP to an owner that it has never heard. */
 #define OWNER_WAIT_MAX (START_WAIT + S)
+/* How long a planned move of a VIP may take. */
+#define HANDOVER_MAX (120 * MS)
 
 /*
  * The longest pause of a node that must not move a VIP. Peers have heard nothing for up to a
@@ -38,6 +40,7 @@
 #define SHORT_PAUSE (300 * MS)
 
 #define WATCH_DELAY_MAX (400 * MS) /* without sim.api_latency */
+#define PROXY_SYNC_MAX  (900 * MS) /* from a change to the rules of kube-proxy */
 #define PROXY_LAG_MAX   (10 * S)   /* after proxies_slow_down() */
 
 /* Ports that a firewall can block independently. */

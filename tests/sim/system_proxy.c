@@ -14,7 +14,6 @@
  * Maximum delay before a kube-proxy sync is due. The sync runs at the next tick, up to 100 ms
  * later.
  */
-#define LAG_MAX     (900 * MS)
 #define SYNC_PERIOD (30 * S)
 
 static void endpoints_read(struct proxy_rule *rule, struct json_object *slice)
@@ -83,8 +82,8 @@ void proxies_notify(struct sim *s)
 	s->rules_valid = false;
 	for (unsigned i = 0; i < s->n; i++)
 		if (s->nodes[i].proxy.sync_at == USEC_NEVER)
-			s->nodes[i].proxy.sync_at =
-				s->now + rand_between(s, 0, LAG_MAX) + s->nodes[i].proxy.extra_lag;
+			s->nodes[i].proxy.sync_at = s->now + rand_between(s, 0, PROXY_SYNC_MAX) +
+						    s->nodes[i].proxy.extra_lag;
 }
 
 void proxies_slow_down(struct sim *s)

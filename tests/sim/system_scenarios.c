@@ -20,6 +20,12 @@
 /* from the rules for a first local pod to the end of the move */
 #define LOCAL_HANDOVER_GOAL (200 * MS)
 
+/*
+ * From a ready canary until its node is verified. Once kube-proxy has rules, a peer starts a check
+ * within one round and finishes it in the next. The node needs CHECK_MISSES + 1 such results.
+ */
+#define VERIFICATION_MAX (PROXY_SYNC_MAX + (2 + CHECK_MISSES + 1) * CHECK_ROUND + 100 * MS)
+
 #define PAST_RESTART (130 * S) /* Proxy ARP for a restarting speaker ends after 120 s. */
 
 static void advertisement_set(struct trial *t, const char *spec)
@@ -530,7 +536,9 @@ static void reboot_bypass(struct trial *t)
 	for (usec_t end = s->now + BRIEFLY - 100 * MS; s->now < end; trial_observe(t, 100 * MS))
 		expect_bypass(t);
 	t->forbidden = 0;
-	trial_observe(t, DATA_PATH_GOAL);
+	while (s->nodes[t->victim].canary.unready)
+		trial_observe(t, 50 * MS);
+	trial_observe(t, VERIFICATION_MAX);
 	for (unsigned i = 0; i < s->n; i++)
 		if (bypassed_by(t, i))
 			fail(s, "node%u still bypasses the nodes %#x", i, bypassed_by(t, i));
@@ -944,6 +952,9 @@ static void annotation_without_proxy(struct trial *t)
  */
 static void runtime_dead_during_upgrade(struct trial *t)
 {
+	unsigned last = (t->victim + t->s.n - 1) % t->s.n;
+	unsigned incarnation = t->s.nodes[last].incarnation;
+
 	successor_missing(t);
 	for (unsigned k = 1; k < t->s.n; k++) {
 		unsigned i = (t->victim + k) % t->s.n;
@@ -951,8 +962,12 @@ static void runtime_dead_during_upgrade(struct trial *t)
 		sim_run(&t->s, 5 * S);
 		node_terminate(&t->s, i, true);
 	}
-	sim_run(&t->s, 8 * S);
-	expect_recovery(t, START_WAIT, BRIEFLY);
+	/* The wait begins with the last speaker's first plan, however late the kubelet is. */
+	while (t->s.nodes[last].incarnation == incarnation)
+		sim_run(&t->s, 10 * MS);
+	for (usec_t end = t->s.now + START_WAIT; t->s.now < end && !node_has_planned(&t->s, last);)
+		sim_run(&t->s, 10 * MS);
+	expect_recovery(t, START_WAIT + HANDOVER_MAX, BRIEFLY);
 }
 
 /* ---- speakers with different views of the configuration ---- */

@@ -38,7 +38,6 @@
 #define VIOLATION_MAX (4 * S)
 /* Bounds for a single fault, including network latency. */
 #define FAILOVER_MAX (650 * MS)
-#define HANDOVER_MAX (120 * MS)
 #define START_MAX    (8 * S) /* Time allowed for a new speaker to reconcile every Service. */
 
 /* The desired state and the active faults. */
