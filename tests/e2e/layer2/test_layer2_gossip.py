@@ -77,7 +77,7 @@ def test_encrypted_and_wrong_key(net, tmp_path):
 
 
 INCOMPLETE_STREAMS = """
-import socket, struct
+import socket, struct, time
 peers = [socket.create_connection(("127.0.0.1", 7946)) for _ in range(4)]
 for peer in peers:
     peer.sendall(b"\\n" + struct.pack("!I", 20 << 20))
@@ -87,14 +87,16 @@ for _ in range((12 << 20) >> 16):
             peer.sendall(bytes(1 << 16))
         except OSError:
             peers.remove(peer)
+print("held", flush=True)
+time.sleep(60)
 """
 
 
 def test_incomplete_streams_are_bounded(net, tmp_path):
     """Four clients start 20 MB messages and never finish them. Buffering is bounded and gossip continues."""
     engine = net.native("own1", "127.0.0.1", "-key", KEY)
-    net.run("/usr/bin/python3", "-c", INCOMPLETE_STREAMS)
-    engine.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
+    with stalled_connections(net, script=INCOMPLETE_STREAMS):
+        engine.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY), "-join", "127.0.0.1:7946")
     wait_members(engine, go, {"go1", "own1"})
 
@@ -113,9 +115,9 @@ time.sleep(60)
 
 
 @contextlib.contextmanager
-def stalled_connections(net, *args):
+def stalled_connections(net, *args, script=IDLE):
     """Holds idle or incomplete connections open to own1, the member that runs our gossip engine."""
-    argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", IDLE, *args]
+    argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", script, *args]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout.readline() == "held\n"
