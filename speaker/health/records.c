@@ -126,6 +126,7 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 	size_t len = rd_left(&value);
 	bool own = p == &h->self, existed = r != NULL;
 
+	key = id.text + 1; /* The caller's key may belong to the record that is deleted below. */
 	if (r)
 		r->obsolete = false;
 	if (r ? r->len == len && memcmp(r->value, value.p, len) == 0 : len == 0)

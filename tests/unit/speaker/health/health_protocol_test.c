@@ -47,6 +47,7 @@ static struct rig {
 	uint32_t seed, next_seed; /* of this engine and of the next one */
 	unsigned drops, connectivity, added, removed;
 	const char *dropped;
+	char last_key[RECORD_MAX + 1]; /* of the last record that the observer got */
 } rig;
 
 static const struct gsp_keyring keys = {{{"0123456789abcdef", 16}}, 1};
@@ -225,7 +226,8 @@ static void on_transition(void *user, const struct health_node *n, enum node_sta
 static void on_record(void *user, const struct health_node *n, enum record_type type,
 		      const char *key, struct rd value)
 {
-	(void)user, (void)type, (void)key;
+	(void)user, (void)type;
+	snprintf(rig.last_key, sizeof(rig.last_key), "%s", key);
 	if (n != health_self(rig.h))
 		++*(rd_left(&value) ? &rig.added : &rig.removed);
 }
@@ -1549,6 +1551,21 @@ static void test_observer_sees_the_records_of_active_peers(void **state)
 	assert_true(rig.added == 1 + 4 && health_count(rig.h, RECORD_BGP, "b") == 1);
 }
 
+static void test_link_is_deleted_between_two_speakers(void **state)
+{
+	(void)state;
+	rig_start(1);
+	publish(A, RECORD_LINK, "veth1", "\1", 1);
+	status_publish(A, PHASE_NOT_READY, 0, 0);
+	run(SEC);
+	tallies_reset();
+	A->association++;
+	A->head = 0;
+	status_publish(A, PHASE_NOT_READY, 0, 0);
+	assert_int_equal(rig.removed, 1);
+	assert_string_equal(rig.last_key, "veth1");
+}
+
 static void test_own_records(void **state)
 {
 	char key[RECORD_MAX + 2] = {0};
@@ -1846,6 +1863,7 @@ int main(void)
 		TEST(test_replayed_broadcast_does_not_redirect_frames),
 		TEST(test_relay),
 		TEST(test_observer_sees_the_records_of_active_peers),
+		TEST(test_link_is_deleted_between_two_speakers),
 		TEST(test_own_records),
 		TEST(test_records_are_retransmitted_until_the_timeout),
 		TEST(test_compaction_sends_all_records_to_every_peer_at_once),
