@@ -40,7 +40,7 @@
 #define SHORT_PAUSE (300 * MS)
 
 #define WATCH_DELAY_MAX (400 * MS) /* without sim.api_latency */
-#define PROXY_SYNC_MAX  (900 * MS) /* from a change to the rules of kube-proxy */
+#define PROXY_SYNC_MAX  (900 * MS) /* until a sync is due; it runs up to 100 ms later */
 #define PROXY_LAG_MAX   (10 * S)   /* after proxies_slow_down() */
 
 /* Ports that a firewall can block independently. */

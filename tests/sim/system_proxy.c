@@ -10,10 +10,6 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
-/*
- * Maximum delay before a kube-proxy sync is due. The sync runs at the next tick, up to 100 ms
- * later.
- */
 #define SYNC_PERIOD (30 * S)
 
 static void endpoints_read(struct proxy_rule *rule, struct json_object *slice)
