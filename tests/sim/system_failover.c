@@ -283,6 +283,13 @@ void pods_distribute(struct trial *t)
 	trial_observe(t, 5 * S);
 }
 
+void speaker_await_exit(struct trial *t, unsigned i)
+{
+	for (usec_t end = t->s.now + 5 * S; t->s.nodes[i].speaker; sim_run(&t->s, 10 * MS))
+		if (t->s.now > end)
+			fail(&t->s, "the speaker of node%u did not exit", i);
+}
+
 void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
 {
 	const struct host *n = &t->s.nodes[i];

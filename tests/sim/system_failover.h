@@ -111,6 +111,8 @@ unsigned all_but_victim(const struct trial *t);
 void api_server_stop(struct trial *t);
 /* Gives every Service a pod on every node, so that each node can deliver on its own. */
 void pods_distribute(struct trial *t);
+/* Runs until the terminating speaker of node i has exited. Fails after 5 s. */
+void speaker_await_exit(struct trial *t, unsigned i);
 /* Runs until node i has a Ready speaker other than `old_incarnation`. Fails after 30 s. */
 void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation);
 /* Makes all applications fail, and checks that nothing moves for 30 s. */

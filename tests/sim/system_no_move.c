@@ -102,8 +102,8 @@ static void link_blips_during_restart(struct trial *t)
 	unsigned incarnation = s->nodes[t->victim].incarnation;
 
 	node_terminate(s, t->victim, true);
-	while (s->nodes[t->victim].speaker)
-		trial_observe(t, 100 * MS);
+	speaker_await_exit(t, t->victim);
+	trial_observe(t, 100 * MS);
 	api_set_unreachable(s, t->victim, true);
 	node_start(s, t->victim);
 	for (unsigned round = 0; round < 20; round++) {

@@ -953,7 +953,6 @@ static void annotation_without_proxy(struct trial *t)
 static void runtime_dead_during_upgrade(struct trial *t)
 {
 	unsigned last = (t->victim + t->s.n - 1) % t->s.n;
-	unsigned incarnation = t->s.nodes[last].incarnation;
 
 	successor_missing(t);
 	for (unsigned k = 1; k < t->s.n; k++) {
@@ -963,8 +962,8 @@ static void runtime_dead_during_upgrade(struct trial *t)
 		node_terminate(&t->s, i, true);
 	}
 	/* The wait begins with the last speaker's first plan, however late the kubelet is. */
-	while (t->s.nodes[last].incarnation == incarnation)
-		sim_run(&t->s, 10 * MS);
+	speaker_await_exit(t, last);
+	sim_run(&t->s, t->s.nodes[last].start_at - t->s.now);
 	for (usec_t end = t->s.now + START_WAIT; t->s.now < end && !node_has_planned(&t->s, last);)
 		sim_run(&t->s, 10 * MS);
 	expect_recovery(t, START_WAIT + HANDOVER_MAX, BRIEFLY);
