@@ -103,6 +103,10 @@ class SkewTestbed(FailoverTestbed):
     def _is_current(self, pod):
         return pod["spec"]["containers"][0]["image"].startswith(f"{self.version.repository}:")
 
+    def _speaker_name(self, node):
+        (pod,) = [pod for pod in self.cluster.pods(SYSTEM, component="speaker") if pod["spec"].get("nodeName") == node.name]
+        return pod["metadata"]["name"]
+
     def speaker_versions(self):
         return [self.lab.speaker_status(node)["version"] for node in self.cluster.nodes]
 
@@ -125,8 +129,8 @@ class SkewTestbed(FailoverTestbed):
         yield
         self.cluster.kubectl("delete", "validatingadmissionpolicybinding", meta["name"])
         self.wait(lambda: not is_denied(), "the removal of the admission policy")
-        # Any change of a pod ends the DaemonSet controller's backoff.
-        self.cluster.kubectl("-n", SYSTEM, "annotate", "pods", "-l", "component=speaker", "--overwrite", f"resumed={self.version.name}")
+        # Any change of a pod ends the DaemonSet controller's backoff. Only this node's pod is safe from the resumed rollout.
+        self.cluster.kubectl("-n", SYSTEM, "annotate", "pod", self._speaker_name(node), f"resumed={self.version.name}")
 
     @contextlib.contextmanager
     def rollout(self, start, version):
@@ -136,10 +140,10 @@ class SkewTestbed(FailoverTestbed):
 
         self.version = version
         with self._only_deletable_speaker(self.owner):
-            (replaced,) = [pod for pod in self.cluster.pods(SYSTEM, component="speaker") if pod["spec"]["nodeName"] == self.owner.name]
+            replaced = self._speaker_name(self.owner)
             start(version)
             self.wait(template_changed, "the new pod templates", 180)
-            self.cluster.api.delete("Pod", replaced["metadata"]["name"], SYSTEM)
+            self.cluster.api.delete("Pod", replaced, SYSTEM)
             self.wait_installed(lagging=[self.bystander, self.worker])
             first, second, third = self.speaker_versions()
             assert first != second == third
