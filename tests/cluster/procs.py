@@ -41,6 +41,7 @@ class Process:
         self.log = pathlib.Path(log) if log else None
         self.env = env
         self.cwd = cwd
+        self.started_at = None  # time.monotonic() of the last start()
         self._popen = None
         self._watched = contextlib.ExitStack()
         self._stopping = self._must_report = False
@@ -51,6 +52,7 @@ class Process:
 
     def start(self, *extra_args):
         self._watched.close()
+        self.started_at = time.monotonic()
         # nsenter and setpriv call exec, so the PID is the program's.
         argv = (self.ns.prefix() if self.ns else []) + setpriv_prefix() + self.argv + list(extra_args)
         output = open(self.log, "ab") if self.log else subprocess.DEVNULL

@@ -112,6 +112,10 @@ def clean_up(cluster, lab):
     for node in cluster.nodes:
         if not node.agent.alive():
             node.start()
+        elif node.proxy.alive() and node.proxy.started_at < cluster.control_plane.api_started_at:
+            # After an API server outage, its watches back off for up to a minute and would miss the next test's Services.
+            node.proxy.kill()
+            node.proxy.start()
     for kind in ("Service", "Deployment", "Pod"):
         for obj in cluster.api.list(kind, lab.namespace):
             if obj["metadata"].get("ownerReferences"):
