@@ -18,6 +18,7 @@
 #include "speaker/helper/client.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options/options.h"
+#include "speaker/ports.h"
 #include "speaker/servers.h"
 #include "speaker/speaker.h"
 #include "speaker/static/static.h"
@@ -173,6 +174,8 @@ int main(int argc, char **argv)
 	ev_signal_start(p.loop, &p.term);
 	ev_signal_start(p.loop, &p.interrupt);
 	helper_watch(p.loop);
+	ports_wait(&p.opt, PORTS_WAIT);
+	ev_now_update(p.loop);
 	bool ok = components_start(&p, &err);
 
 	if (ok)
