@@ -13,14 +13,14 @@
 /* On a Service: a new value triggers a re-election of the layer 2 owner. */
 #define ANNOTATION_REELECT "metallb.io/re-elect"
 
-/*
- * Marks the FRRConfigurations that metallb-c wrote or may take over. Only marked objects are
- * deleted when another BGP backend is selected.
- */
+/* Marks the FRRConfigurations that metallb-c wrote, as opposed to those of MetalLB's speakers. */
 #define FRR_WRITER_ANNOTATION "metallb.io/written-by"
 #define FRR_WRITER            "metallb-c"
 
 #define LABEL_HOSTNAME "kubernetes.io/hostname"
+/* On the operator's copies of Secrets, which a rollback to MetalLB deletes by this label. */
+#define LABEL_MANAGED_BY "app.kubernetes.io/managed-by"
+#define MANAGED_BY_US    "metallb-c"
 
 /* The operator's field manager for server-side apply, and its user agent. */
 #define OPERATOR_MANAGER "metallb-operator"

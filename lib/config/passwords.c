@@ -12,6 +12,7 @@
 
 #include "metallb/arena.h"
 #include "metallb/json.h"
+#include "metallb/keys.h"
 #include "metallb/labels.h"
 
 /*
@@ -88,8 +89,8 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 
 	json_write(out,
 		   "{'apiVersion':'v1', 'kind':'Secret', "
-		   "'metadata':{'name':%s, 'labels':{'app':'metallb'}}, 'data':%p}",
-		   PASSWORDS_SECRET, data);
+		   "'metadata':{'name':%s, 'labels':{'app':'metallb', %s:%s}}, 'data':%p}",
+		   PASSWORDS_SECRET, LABEL_MANAGED_BY, MANAGED_BY_US, data);
 	buf_fini_secret(&value);
 	return changed;
 }

@@ -114,10 +114,10 @@ static void next_keys(struct gossip_secret *gs, usec_t now, struct write_request
 		step->verb = ring ? WRITER_MERGE_PATCH : WRITER_APPLY;
 		step->manager = OPERATOR_MANAGER;
 		step->force = true;
-		json_write(
-			&step->body,
-			"{'apiVersion':'v1', 'kind':'Secret', 'metadata':{'name':%s}, 'data':%p}",
-			gs->keys_name, data);
+		json_write(&step->body,
+			   "{'apiVersion':'v1', 'kind':'Secret',"
+			   " 'metadata':{'name':%s, 'labels':{%s:%s}}, 'data':%p}",
+			   gs->keys_name, LABEL_MANAGED_BY, MANAGED_BY_US, data);
 		secret_owner_add(&gs->keys_owner, &step->body);
 		gs->prune_at = 0;
 	} else if (!ring || ring->keys.n < 2) {
