@@ -128,6 +128,20 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 	}
 }
 
+/* Returns whether a program that reports nothing may announce the VIP, and if so reports that. */
+static bool report_foreign(struct checker *ck, const struct cluster_service *service,
+			   const char *vip)
+{
+	const struct table_entry *foreign = cluster_foreign_announcer(ck->cluster, service);
+
+	if (foreign)
+		check_report_on(ck, about_vip(ck, service, vip), UNKNOWN,
+				"send a request to the VIP, or finish the speakers' rollout",
+				"{} may be announced by %s on %s, which reports no status",
+				(const char *)foreign->value, foreign->key);
+	return foreign;
+}
+
 static void check_owners(struct checker *ck, const struct cluster_service *service)
 {
 	_cleanup_(buf_fini) struct buf why = {0};
@@ -141,6 +155,8 @@ static void check_owners(struct checker *ck, const struct cluster_service *servi
 	json_object *conflict = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
 							 VIP_REASON_ADDRESS_CONFLICT);
 
+	if (unsent && report_foreign(ck, service, unsent))
+		return;
 	if (unsent || service->state == SERVICE_STATE_UNANNOUNCED) {
 		bool failure = unsent || cluster_explain_unannounced(cl, service, &why, &fix);
 		enum severity severity = failure ? BAD : WAIT;
@@ -181,6 +197,9 @@ void check_announced(struct checker *ck)
 
 		/* The speakers' reports come and go with the IP; see check_other_controllers(). */
 		if (service->has_write_conflict)
+			continue;
+		if (service->state == SERVICE_STATE_UNKNOWN &&
+		    report_foreign(ck, service, vips->items[0]))
 			continue;
 		if (cluster_lacks_statuses(ck->cluster, service)) {
 			check_report_on(ck, ABOUT(.service = service->key, .label = service->key),

@@ -35,7 +35,7 @@ static const struct check_spec {
 	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS),
 	 .during = VIP_ONLY | PREFLIGHT | NO_SPEAKERS},
 	{"crds", check_crds, .uses = READS(CRDS), .during = NO_SPEAKERS},
-	{"metallb", check_metallb, .needs = WORKLOADS, .during = NO_SPEAKERS},
+	{"metallb", check_metallb, .needs = WORKLOADS, .uses = READS(PODS), .during = NO_SPEAKERS},
 	{"node-health", check_node_health, .needs = HEALTH | READS(NODES)},
 	{"workloads", check_workloads, .needs = WORKLOADS | READS(PODS),
 	 .uses = HEALTH | READS(NODES), .during = NO_SPEAKERS},

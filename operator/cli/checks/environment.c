@@ -258,6 +258,11 @@ void check_metallb(struct checker *ck)
 {
 	report_metallb(ck, FACT_DEPLOYMENTS);
 	report_metallb(ck, FACT_DAEMONSETS);
+	table_for_each (&ck->cluster->foreign, e)
+		if (cluster_has_old_speaker(ck->cluster, e->key))
+			check_report_on(ck, ABOUT(.label = e->key), WARN,
+					"finish the speakers' rollout, or roll back",
+					"MetalLB's speaker still runs on {}");
 	check_pass(ck, "MetalLB is not running");
 }
 

@@ -13,6 +13,9 @@
 
 /* Some routers start BFD only after BGP, and the BGPSession is written with a delay. */
 #define BFD_START_TIME (15 * USEC_PER_SEC)
+/* A router can reject a new speaker briefly, and frr-k8s needs about 10 s to hand over a session.
+ */
+#define SESSION_START_TIME (20 * USEC_PER_SEC)
 
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
@@ -364,40 +367,25 @@ static void check_graceful_restart(struct checker *ck, const struct bgp_session_
 			status->peer);
 }
 
-/* The model omits the sessions of an unready speaker, although they can be what it waits for. */
-static void report_unready_sessions(struct checker *ck)
+static enum severity down_severity(const struct checker *ck, const struct down_session *down)
 {
-	size_t n;
-	const struct bgp_session_status *const *all = cluster_list(ck->cluster, API_BGPSESSION, &n);
-
-	for (size_t i = 0; i < n; i++) {
-		const struct bgp_session_status *s = all[i];
-
-		if (strcmp(s->state, BGP_SESSION_DOWN) != 0 ||
-		    cluster_has_speaker(ck->cluster, s->node))
-			continue;
-		json_object *pod = pod_find_on_node(ck->f, s->node, WORKLOAD_OUR_SPEAKER);
-
-		if (pod && !*kube_meta_str(pod, "deletionTimestamp"))
-			check_report_on(
-				ck, ABOUT(.peer = s->peer, .node = s->node, .label = s->node),
-				pod_is_starting(ck->f, pod) ? WAIT : BAD, NULL,
-				"the unready speaker on {} cannot connect to BGPPeer %s: %s",
-				s->peer, s->last_error);
-	}
+	if (ck->f->now - down->status->since >= SESSION_START_TIME)
+		return BAD;
+	if (facts_unread(ck->f) & FACT_BIT(FACT_PODS))
+		return UNKNOWN;
+	return cluster_health_node(&ck->cluster->health, down->node)->starting ? WAIT : BAD;
 }
 
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
 
-	report_unready_sessions(ck);
 	for (size_t i = 0; i < cl->n_sessions; i++) {
 		const struct down_session *down = &cl->sessions[i];
 
 		check_report_on(ck,
 				ABOUT(.peer = down->peer, .node = down->node, .label = down->node),
-				BAD, session_fix(down->status),
+				down_severity(ck, down), session_fix(down->status),
 				"BGPPeer %s: session down on {}: %s", down->peer, down->error);
 	}
 	table_for_each (&cl->established, e) {
@@ -405,6 +393,8 @@ void check_sessions(struct checker *ck)
 		check_graceful_restart(ck, e->value);
 	}
 	report_graceful_restart(ck);
+	if (cl->n_sessions > 0)
+		return;
 	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)
 		check_report(ck, NOTE, NULL, "not checked: frr-k8s runs the sessions");
 	else if (cl->n_up > 0)

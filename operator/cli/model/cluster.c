@@ -295,6 +295,8 @@ static enum service_state evaluate_state(const struct cluster *cl,
 		return SERVICE_STATE_NO_ENDPOINT;
 	if (cl->settings.allocation_only)
 		return SERVICE_STATE_ALLOCATED;
+	if (cluster_foreign_announcer(cl, service))
+		return SERVICE_STATE_UNKNOWN;
 	return cluster_has_full_list(cl, FACT_L2STATUSES) && cluster_has_bgp_statuses(cl, service)
 		       ? SERVICE_STATE_UNANNOUNCED
 		       : SERVICE_STATE_UNKNOWN;
@@ -316,6 +318,7 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	build_config(cl);
 	find_speakers(cl);
 	cluster_health_init(&cl->health, f);
+	cluster_load_foreign(cl);
 	cluster_load_retained(cl);
 	cluster_load_sessions(cl);
 	find_services(cl);
@@ -355,6 +358,7 @@ struct cluster *cluster_free(struct cluster *cl)
 		free(cl->services[i].slices);
 	}
 	cluster_health_fini(&cl->health);
+	table_fini(&cl->foreign);
 	table_fini(&cl->by_key);
 	table_fini(&cl->established);
 	table_fini(&cl->reported);

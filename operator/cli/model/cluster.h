@@ -22,7 +22,7 @@ enum service_state {
 	SERVICE_STATE_UNANNOUNCED,
 	SERVICE_STATE_NO_ENDPOINT, /* not announced because no endpoint is ready */
 	SERVICE_STATE_ALLOCATED,   /* has an IP, which another program must announce */
-	SERVICE_STATE_UNKNOWN,     /* the status objects could not be read completely */
+	SERVICE_STATE_UNKNOWN,     /* unreadable status objects, or a foreign announcer */
 };
 
 /* One speaker's announcement of one Service. */
@@ -72,6 +72,11 @@ struct cluster {
 	usec_t *speaker_starts; /* creation times of the Ready speaker pods */
 	size_t n_speaker_starts;
 	struct cluster_health health;
+	/*
+	 * Node name -> the name of a program that may announce VIPs there without reporting them,
+	 * as happens halfway through a migration.
+	 */
+	struct table foreign;
 	const struct node *const *nodes;
 	size_t n_nodes;
 	struct table node_by_name;        /* name -> struct node */
@@ -149,9 +154,9 @@ bool cluster_peer_runs(const struct cluster *cl, const char *name, const char *n
 bool cluster_resolve_peer(const struct cluster *cl, const struct config_peer *peer,
 			  const char *node, struct config_peer *out, struct err *err);
 /*
- * Returns whether the node's reported BGP session states are current. Pod readiness alone is not
- * enough, because a failed node's speaker pod stays Ready until Kubernetes' node grace period
- * expires.
+ * Returns whether the node's reported BGP session states are current. Pod readiness does not
+ * decide this: a failed node's speaker pod stays Ready until Kubernetes' node grace period expires,
+ * and a new speaker is unready while it waits for its sessions.
  */
 bool cluster_reports_sessions(const struct cluster *cl, const char *node);
 /* Returns the BGP session if it is reported as down, or NULL. */
@@ -171,6 +176,16 @@ bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_se
 		   struct arena *a, struct announce_decision *out);
 /* Returns the struct cluster_service of each Service that has the IP, oldest first. */
 struct multimap_list cluster_sharers(struct cluster *cl, const char *ip);
+
+/* ---- model/foreign.c ---- */
+
+/* Fills cl->foreign. Requires cl->health. */
+void cluster_load_foreign(struct cluster *cl);
+/* Returns whether the node runs a speaker of MetalLB whose DaemonSet has been replaced. */
+bool cluster_has_old_speaker(const struct cluster *cl, const char *node);
+/* Returns an entry of cl->foreign that could serve the Service, or NULL. */
+const struct table_entry *cluster_foreign_announcer(const struct cluster *cl,
+						    const struct cluster_service *service);
 
 /* ---- model/invalid.c ---- */
 

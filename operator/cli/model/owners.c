@@ -17,6 +17,8 @@ bool cluster_status_is_live(const struct cluster *cl, const struct service_statu
 {
 	const struct reported_health *rh = cluster_health_node(&cl->health, status->node);
 
+	if (cluster_has_old_speaker(cl, status->node))
+		return false;
 	if (!rh->observed || rh->partitioned)
 		return cluster_has_speaker(cl, status->node) || rh->starting;
 	/* While the speaker restarts, a peer does proxy ARP for the speaker's VIPs. */

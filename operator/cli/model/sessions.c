@@ -9,13 +9,17 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
-bool cluster_peer_runs(const struct cluster *cl, const char *name, const char *node)
+static bool selects_node(const struct cluster *cl, const char *name, const char *node)
 {
 	const struct config_peer *peer = config_find_peer(cl->config, name);
 	const struct node *found = table_find(&cl->node_by_name, node);
 
-	return peer && cluster_has_speaker(cl, node) &&
-	       announce_peer_selects_node(peer, found ? &found->obj.meta.labels : NULL);
+	return peer && announce_peer_selects_node(peer, found ? &found->obj.meta.labels : NULL);
+}
+
+bool cluster_peer_runs(const struct cluster *cl, const char *name, const char *node)
+{
+	return cluster_has_speaker(cl, node) && selects_node(cl, name, node);
 }
 
 /* Reports whether the speakers use the same gateways, which a previewed manifest may change. */
@@ -51,8 +55,12 @@ bool cluster_resolve_peer(const struct cluster *cl, const struct config_peer *pe
 
 bool cluster_reports_sessions(const struct cluster *cl, const char *node)
 {
-	return cluster_has_speaker(cl, node) &&
-	       !reported_health_is_silent(cluster_health_node(&cl->health, node));
+	const struct reported_health *rh = cluster_health_node(&cl->health, node);
+
+	if (pod_runs_unready(rh->pod))
+		return rh->entry.state != NODE_DOWN;
+	return cluster_has_speaker(cl, node) && !cluster_has_old_speaker(cl, node) &&
+	       !reported_health_is_silent(rh);
 }
 
 static int session_cmp(const void *pa, const void *pb)
@@ -102,7 +110,7 @@ void cluster_load_sessions(struct cluster *cl)
 		bool retained = cl->retains[API_BFDPROFILE] ||
 				cluster_is_retained(cl, API_BGPPEER, status->peer);
 
-		if ((!retained && !cluster_peer_runs(cl, status->peer, status->node)) ||
+		if ((!retained && !selects_node(cl, status->peer, status->node)) ||
 		    !cluster_reports_sessions(cl, status->node))
 			continue;
 		table_set(&cl->reported, key, (void *)(uintptr_t)status);

@@ -259,23 +259,35 @@ char *lease_holder_pod(json_object *lease)
 	return xstrndup(holder, strcspn(holder, "_")); /* holder is <pod>_<UID>_<random> */
 }
 
-bool pod_is_starting(const struct facts *f, json_object *pod)
-{
-	json_object *container = pod_unready_container(pod);
-	usec_t at;
-
-	return !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp") &&
-	       json_object_get_int64(kube_json_get(container, "restartCount")) == 0 &&
-	       clock_parse_rfc3339(
-		       kube_json_str(json_at(container, "state", "running"), "startedAt"), &at) &&
-	       f->now - at < POD_START_TIME;
-}
-
 static bool is_recent(const struct facts *f, const char *timestamp, usec_t max_age)
 {
 	usec_t at;
 
 	return clock_parse_rfc3339(timestamp, &at) && f->now - at < max_age;
+}
+
+static json_object *running_state(json_object *pod)
+{
+	return json_at(pod_unready_container(pod), "state", "running");
+}
+
+bool pod_runs_unready(json_object *pod)
+{
+	return running_state(pod) && !json_flag(pod_unready_container(pod), "ready") &&
+	       !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp");
+}
+
+bool pod_started_within(const struct facts *f, json_object *pod, usec_t time)
+{
+	return is_recent(f, kube_json_str(running_state(pod), "startedAt"), time);
+}
+
+bool pod_is_starting(const struct facts *f, json_object *pod)
+{
+	return !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp") &&
+	       json_object_get_int64(kube_json_get(pod_unready_container(pod), "restartCount")) ==
+		       0 &&
+	       pod_started_within(f, pod, POD_START_TIME);
 }
 
 bool pod_starts_normally(const struct facts *f, json_object *pod)

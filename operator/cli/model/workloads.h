@@ -34,6 +34,10 @@ bool workload_is_allocation_only(json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *workload_component(json_object *o);
 
+/* Returns whether the container of the pod (may be NULL) runs, but fails its readiness probe. */
+bool pod_runs_unready(json_object *pod);
+/* Returns whether the pod's container runs, and has done so for less than `time`. */
+bool pod_started_within(const struct facts *f, json_object *pod, usec_t time);
 /*
  * Returns whether the pod has recently started to run and has not passed its readiness probe yet.
  */

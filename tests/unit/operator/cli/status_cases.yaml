@@ -1782,6 +1782,56 @@ cases:
       services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
       servicel2statuses: {items: []}
     why: *not-yet
+  - id: session-of-a-new-speaker-is-not-up-yet
+    exit: 0
+    facts: &new-speaker
+      <<: [*probe-pending, *bgp]
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+      bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Connecting, lastTransitionTime: "2025-12-31T23:59:55Z"}}]}
+    why: ["waiting bgp-sessions: BGPPeer tor: session down on n1", note bgp-sessions, "waiting announced: a/web (198.51.100.1) is not announced yet"]
+  - id: router-ignores-a-new-speaker
+    exit: 1
+    facts:
+      <<: *new-speaker
+      bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Connecting, lastTransitionTime: "2025-12-31T23:59:35Z"}}]}
+    names: ["BAD BGPPeer tor: session down on n1: not connected yet"]
+    contains: NOT ANNOUNCED
+
+  # A stalled migration: the new speaker on n1 has no image, and n2 still runs MetalLB's.
+  - id: metallbs-speaker-may-announce
+    exit: 1
+    facts: &stalled-migration
+      daemonsets: {items: [&half-migrated {<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - &without-image {<<: *speaker1, status: {phase: Pending, containerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}}
+          - {<<: *speaker2, spec: {nodeName: n2, containers: [{image: quay.io/metallb/speaker}]}}
+      servicel2statuses: {items: []}
+    why: &may-be-announced [warning workloads, "unknown announced: a/web (198.51.100.1) may be announced by MetalLB's speaker on n2"]
+  - id: status-of-metallbs-speaker-is-no-longer-updated
+    exit: 1
+    facts:
+      <<: *stalled-migration
+      servicel2statuses: {items: [{<<: *by1, status: {node: n2, serviceName: web, serviceNamespace: a}}]}
+    why: *may-be-announced
+  - id: metallbs-speaker-has-no-local-pod
+    exit: 1
+    facts: &only-on-n1
+      <<: *stalled-migration
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+    contains: NOT ANNOUNCED
+  - id: frr-k8s-may-announce
+    exit: 1
+    facts:
+      <<: [{daemonsets: {items: [*half-migrated, &frr-k8s {metadata: {name: metallb-frr-k8s, namespace: ns}}]}, servicebgpstatuses: {items: []}, bgpsessions: {items: []}}, *only-on-n1, *bgp]
+    why: [warning workloads, note bgp-sessions, "unknown announced: a/web (198.51.100.1) may be announced by frr-k8s on n1"]
+  - id: frr-k8s-has-handed-over-a-refused-session
+    exit: 1
+    facts:
+      <<: *new-speaker
+      daemonsets: {items: [*half-migrated, *frr-k8s]}
+      bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Down, lastError: connection refused}}]}
+    contains: NOT ANNOUNCED
   - id: readiness-probe-never-passes
     exit: 1
     facts:

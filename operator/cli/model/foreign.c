@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Finds the nodes on which MetalLB's speaker or frr-k8s may announce VIPs. No status object shows
+ * this: frr-k8s writes none, and MetalLB's speakers lose their RBAC permissions in a migration.
+ * No I/O.
+ */
+#include <string.h>
+
+#include "operator/cli/model/cluster.h"
+#include "operator/install/rollout.h"
+
+static char old_speaker[] = "MetalLB's speaker", frr_k8s[] = "frr-k8s";
+
+/* frr-k8s keeps a node's last routes until our speaker runs and has taken over the sessions. */
+static void add_frr_k8s(struct cluster *cl)
+{
+	size_t n;
+	const struct bgp_session_status *const *sessions = cluster_list(cl, API_BGPSESSION, &n);
+
+	table_for_each (&cl->health.nodes, e) {
+		const struct reported_health *rh = e->value;
+
+		if (rh->pod && rh->entry.state != NODE_DOWN && !cluster_has_speaker(cl, rh->name) &&
+		    !pod_runs_unready(rh->pod))
+			table_set(&cl->foreign, rh->name, frr_k8s);
+	}
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(sessions[i]->reason, BGP_REASON_FOREIGN_SESSION) == 0)
+			table_set(&cl->foreign, sessions[i]->node, frr_k8s);
+}
+
+void cluster_load_foreign(struct cluster *cl)
+{
+	const char *image;
+
+	if (workload_find_frr_k8s(cl->f) && cl->config->n_peers > 0)
+		add_frr_k8s(cl);
+	if (workload_find_metallb(cl->f, FACT_DAEMONSETS))
+		return;
+	json_for_each (cl->f->results[FACT_PODS].value, pod)
+		if (workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER)
+			table_set(&cl->foreign, pod_target_node(pod), old_speaker);
+}
+
+bool cluster_has_old_speaker(const struct cluster *cl, const char *node)
+{
+	return table_find(&cl->foreign, node) == old_speaker;
+}
+
+const struct table_entry *cluster_foreign_announcer(const struct cluster *cl,
+						    const struct cluster_service *service)
+{
+	table_for_each (&cl->foreign, e)
+		if (!service_is_local(service->svc) || cluster_has_endpoint(service, e->key))
+			return e;
+	return NULL;
+}
