@@ -43,7 +43,7 @@ struct frrk8s {
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
 	bool clean;    /* No objects remain from a previous backend or namespace. */
-	bool found;    /* Such an object existed, even if it is not marked as ours. */
+	bool found;    /* Such an object existed, even if no speaker wrote it. */
 	bool takeover; /* Those objects may be deleted. */
 };
 
@@ -182,32 +182,29 @@ bool frrk8s_is_clean(const struct frrk8s *f)
 /* ---- obsolete objects ---- */
 
 /*
- * Returns an FRRConfiguration that an earlier speaker created and this one does not use, or NULL.
+ * Reports whether an earlier speaker wrote the FRRConfiguration, and this one does not use it. An
+ * object of MetalLB in another namespace may belong to another installation.
  */
-static json_object *obsolete_find(const struct frrk8s *f, json_object *list)
+static bool is_obsolete(const struct frrk8s *f, json_object *o)
 {
-	json_object *items = kube_json_get(list, "items");
-
-	for (size_t i = 0; items && i < json_object_array_length(items); i++) {
-		json_object *o = json_object_array_get_idx(items, i);
-
-		if (frr_object_is_ours(o) && !kube_meta_str(o, "deletionTimestamp")[0] &&
-		    (!f->active || strcmp(kube_meta_str(o, "namespace"), f->ns) != 0))
-			return o;
-	}
-	return NULL;
+	if (*kube_meta_str(o, "deletionTimestamp"))
+		return false;
+	if (strcmp(kube_meta_str(o, "namespace"), f->ns) != 0)
+		return frr_object_is_ours(o);
+	return !f->active && (frr_object_is_ours(o) || frr_object_is_from_speaker(o));
 }
 
-/*
- * Reports whether the speaker that this one replaces has left an object. One in another namespace
- * may belong to another installation.
- */
-static bool has_unused(const struct frrk8s *f, json_object *list)
+/* Sets f->obsolete and f->found from the response that lists the objects with this node's name. */
+static void obsolete_find(struct frrk8s *f, const char *response)
 {
-	json_for_each (list, o)
-		if (!f->active && strcmp(kube_meta_str(o, "namespace"), f->ns) == 0)
-			return true;
-	return false;
+	_cleanup_(json_putp) json_object *list = kube_json_parse_full(response);
+
+	json_for_each (list, o) {
+		if (!f->obsolete && is_obsolete(f, o))
+			f->obsolete = json_object_get(o);
+		f->found |= f->obsolete ||
+			    (!f->active && strcmp(kube_meta_str(o, "namespace"), f->ns) == 0);
+	}
 }
 
 bool frrk8s_awaits_takeover(const struct frrk8s *f)
@@ -249,8 +246,7 @@ static void on_obsolete_done(struct frrk8s *f, enum write_verb verb,
 	if (verb != WRITER_LIST)
 		return; /* The next step lists the objects again. */
 	if (result->ok)
-		f->obsolete = json_object_get(obsolete_find(f, result->body));
-	f->found |= f->obsolete || (result->ok && has_unused(f, result->body));
+		obsolete_find(f, result->text);
 	f->clean = finished && !f->obsolete;
 	f->o.on_change(f->o.user);
 }

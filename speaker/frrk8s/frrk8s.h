@@ -44,7 +44,7 @@ const char *frrk8s_problem(const struct frrk8s *f);
 bool frrk8s_is_deleted(const struct frrk8s *f);
 /* Reports whether an object of a previous backend or namespace waits for frrk8s_take_over(). */
 bool frrk8s_awaits_takeover(const struct frrk8s *f);
-/* Starts deleting those that are marked as ours, upon which frr-k8s closes their sessions. */
+/* Starts deleting those that a speaker wrote, upon which frr-k8s closes their sessions. */
 void frrk8s_take_over(struct frrk8s *f);
 /* Reports whether the objects of a previous backend or namespace have been deleted. */
 bool frrk8s_is_clean(const struct frrk8s *f);

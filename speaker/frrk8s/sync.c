@@ -88,3 +88,11 @@ bool frr_object_is_ours(struct json_object *object)
 
 	return strcmp(kube_json_str(annotations, FRR_WRITER_ANNOTATION), FRR_WRITER) == 0;
 }
+
+bool frr_object_is_from_speaker(struct json_object *object)
+{
+	json_for_each (json_at(object, "metadata", "managedFields"), entry)
+		if (json_is(entry, "manager", "speaker") && json_at(entry, "fieldsV1", "f:spec"))
+			return true;
+	return false;
+}

@@ -45,5 +45,10 @@ struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step);
 void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response);
 /* Reports whether the object's FRR_WRITER_ANNOTATION is FRR_WRITER. */
 bool frr_object_is_ours(struct json_object *object);
+/*
+ * Reports whether a program named "speaker", such as MetalLB's, has written the object's spec. This
+ * distinguishes it from a user's object of the same name. The object must have its managedFields.
+ */
+bool frr_object_is_from_speaker(struct json_object *object);
 
 #endif

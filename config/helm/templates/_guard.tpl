@@ -47,7 +47,6 @@
 {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "frrconfigurations.frrk8s.metallb.io" }}
 {{- if $crd }}
 {{- $own := list }}
-{{- $unmarked := list }}
 {{- $ownSessions := dict }}
 {{- range dig "items" list (lookup "frrk8s.metallb.io/v1beta1" "FRRConfiguration" "" "") }}
 {{- $node := dig "spec" "nodeSelector" "matchLabels" "kubernetes.io/hostname" "" . }}
@@ -56,8 +55,6 @@
 {{- range $router := dig "spec" "bgp" "routers" list . }}
 {{- range .neighbors }}{{ $_ := set $ownSessions (list $router.vrf .address .interface | compact | join " ") (last $own) }}{{ end }}
 {{- end }}
-{{- else if and (dig "spec" "bgp" "routers" list .) (ne (dig "metadata" "annotations" "metallb.io/written-by" "" .) "metallb-c") }}
-{{- $unmarked = append $unmarked .metadata.name }}
 {{- end }}
 {{- end }}
 {{- range dig "items" list (lookup "apps/v1" "DaemonSet" $ns "") }}
@@ -70,9 +67,6 @@
 {{- end }}
 {{- end }}
 {{- if not $.Values.frrk8s.external }}
-{{- if and $peers $unmarked }}
-{{- fail (printf "frr-k8s would not hand over the BGP sessions of FRRConfiguration %s. %s" (first $unmarked) $fix) }}
-{{- end }}
 {{- range $peer := $peers }}
 {{- with get $ownSessions (list .spec.vrf .spec.peerAddress .spec.interface | compact | join " ") }}
 {{- fail (printf "FRRConfiguration %s would keep the session of BGPPeer %s in frr-k8s. Follow \"Keep your own FRRConfigurations\" in docs/how-to/migration.md" . $peer.metadata.name) }}

@@ -115,20 +115,15 @@ void check_frr_k8s_preparation(struct checker *ck)
 			     kube_meta_str(daemons, "name"));
 	json_object *configurations = check_require(ck, FACT_FRR_CONFIGURATIONS);
 
-	json_for_each (configurations, o) {
+	json_for_each (configurations, o)
 		if (is_from_user(f, o))
 			report_user_configuration(ck, o);
-		else if (has_peers && json_count(routers_of(o)) > 0 &&
-			 strcmp(render_annotation(o, FRR_WRITER_ANNOTATION), FRR_WRITER) != 0)
-			check_report_on(ck, ABOUT(.label = speaker_node(o)), BAD, fix,
-					"frr-k8s would not hand over its BGP sessions on {}");
-	}
 }
 
 /* ---- after the migration ---- */
 
 /* Returns whether the node's routes still depend on frr-k8s, as they do in a stalled rollout. */
-static bool awaits_new_speaker(const struct facts *f, const char *node, json_object *configuration)
+static bool awaits_new_speaker(const struct facts *f, const char *node)
 {
 	json_object *pod = pod_find_on_node(f, node, WORKLOAD_OUR_SPEAKER);
 	json_object *unavailable =
@@ -137,11 +132,10 @@ static bool awaits_new_speaker(const struct facts *f, const char *node, json_obj
 	if (!pod)
 		return pod_find_on_node(f, node, WORKLOAD_METALLB_SPEAKER) ||
 		       json_object_get_int(unavailable) > 0;
-	/* A new speaker deletes a marked object itself, as soon as it can take over. */
-	if (*render_annotation(configuration, FRR_WRITER_ANNOTATION))
-		return !json_true_condition(pod, "Ready") ||
-		       strstr(workload_env(pod, "METALLB_BGP_TYPE"), "frr-k8s");
-	return !json_is(kube_json_get(pod, "status"), "phase", "Running");
+	/* A new speaker deletes the object as soon as it runs, if it has the permission. */
+	return !json_is(kube_json_get(pod, "status"), "phase", "Running") ||
+	       pod_started_within(f, pod, POD_SETTLE_TIME) ||
+	       strstr(workload_env(pod, "METALLB_BGP_TYPE"), "frr-k8s");
 }
 
 /* After a manual deletion, a speaker that has not seen the object would wait for frr-k8s. */
@@ -195,7 +189,7 @@ void check_frr_k8s(struct checker *ck)
 		    !json_find_named(f->results[FACT_NODES].value, node))
 			continue;
 		has_sessions = true;
-		if (awaits_new_speaker(f, node, o))
+		if (awaits_new_speaker(f, node))
 			check_report_on(ck, ABOUT(.label = node), WAIT, NULL,
 					"frr-k8s has the BGP sessions on {} until a new speaker "
 					"takes over");

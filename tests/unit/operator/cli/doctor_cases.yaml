@@ -788,13 +788,12 @@ cases:
             spec: {template: {metadata: {labels: *release-labels}, spec: {containers: [{image: metallb/speaker, env: *frr-k8s-mode}]}}}
           - metadata: {<<: *bundled, annotations: *release-name}
       bgppeers: {items: [{metadata: *tor, spec: {<<: *tor-spec, routerID: 10.0.0.1}}]}
-      frrconfigurations:
+      frrconfigurations: &of-metallb
         items:
           - metadata: {name: metallb-n1, namespace: ns}
             spec: &frr-n1 {nodeSelector: {matchLabels: {kubernetes.io/hostname: n1}}, bgp: {routers: [{neighbors: [{address: 192.0.2.1}]}]}}
     findings:
       - "bad migration: the upgrade would delete DaemonSet frr-k8s"
-      - "bad migration: frr-k8s would not hand over its BGP sessions on n1"
     fix: before you upgrade, follow "Move BGP from the bundled frr-k8s" in the migration guide
   - id: migration-from-frr-k8s-without-peers
     facts: {<<: *unprepared, bgppeers: {items: []}}
@@ -803,8 +802,6 @@ cases:
     facts: &prepared
       <<: *unprepared
       daemonsets: {items: [*chart-speaker, *kept-frr-k8s]}
-      frrconfigurations: &marked
-        items: [{metadata: {name: metallb-n1, namespace: ns, annotations: {metallb.io/written-by: metallb-c}}, spec: *frr-n1}]
     findings: []
   - id: migration-with-unreadable-frr-configurations
     facts: {<<: *prepared, frrconfigurations: timeout}
@@ -906,8 +903,8 @@ cases:
     facts: {<<: *leftover, frrconfigurations: *users-frr}
     findings: []
   - id: frr-k8s-still-serves-metallbs-speaker
-    facts: {<<: *leftover, frrconfigurations: *marked, pods: *metallb-on-n1}
-    findings: ["waiting frr-k8s: frr-k8s has the BGP sessions on n1"]
+    facts: {<<: *leftover, frrconfigurations: *of-metallb, pods: *metallb-on-n1}
+    findings: ["warning metallb: MetalLB's speaker still runs on n1", "waiting frr-k8s: frr-k8s has the BGP sessions on n1"]
   - id: migration-with-helm-keeps-metrics-that-already-use-https
     facts:
       deployments: {items: []}

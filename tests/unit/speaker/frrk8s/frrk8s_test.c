@@ -13,6 +13,7 @@
 
 #include <json-c/json.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "speaker/frrk8s/configuration.h"
@@ -450,12 +451,40 @@ static void test_body(void **state)
 	frr_sync_fini(&s);
 }
 
+static void test_writer_of_an_unmarked_object(void **state)
+{
+	static const struct {
+		const char *manager, *field;
+		bool from_speaker;
+	} cases[] = {
+		{"speaker", "f:spec", true},
+		{"speaker", "f:metadata", false},
+		{"kubectl-client-side-apply", "f:spec", false},
+		{"my-speaker", "f:spec", false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(json_putp) json_object *o =
+			json_new("{'metadata':{'managedFields':[{'manager':'kubectl-label'},"
+				 " {'manager':%s, 'fieldsV1':{%s:{}}}]}}",
+				 cases[i].manager, cases[i].field);
+
+		assert_int_equal(frr_object_is_from_speaker(o), cases[i].from_speaker);
+	}
+	assert_false(frr_object_is_from_speaker(NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_specs),     cmocka_unit_test(test_routers),
-		cmocka_unit_test(test_bfd),       cmocka_unit_test(test_no_peers_and_redaction),
-		cmocka_unit_test(test_lifecycle), cmocka_unit_test(test_body),
+		cmocka_unit_test(test_specs),
+		cmocka_unit_test(test_routers),
+		cmocka_unit_test(test_bfd),
+		cmocka_unit_test(test_no_peers_and_redaction),
+		cmocka_unit_test(test_lifecycle),
+		cmocka_unit_test(test_body),
+		cmocka_unit_test(test_writer_of_an_unmarked_object),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
