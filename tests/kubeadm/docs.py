@@ -23,9 +23,12 @@ def commands(page, heading):
 
 
 def steps(page, heading):
-    """Returns {number: commands} for the numbered steps of a section. The commands before the first step have number 0."""
+    """Returns {number: commands} for the numbered steps of a section. The commands before the first step have number 0.
+
+    A command continues on the lines that are indented further, and on a line that is only "done".
+    """
     parts = re.split(r"^\d\. ", re.sub(r"```.*?```", "", section(page, heading), flags=re.DOTALL), flags=re.MULTILINE)
-    return {number: re.findall(r"^ {4,7}(\S.*)", part, re.MULTILINE) for number, part in enumerate(parts)}
+    return {number: re.findall(r"^ {4,7}(\S.*(?:\n {8,}\S.*|\n +done$)*)", part, re.MULTILINE) for number, part in enumerate(parts)}
 
 
 def yaml_example(page, heading):

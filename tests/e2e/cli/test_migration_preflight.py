@@ -61,7 +61,7 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     old.kubectl("-n", SYSTEM, "create", "secret", "generic", "memberlist", "--from-literal=secretkey=old")
     run_with_release_files(old, documented("Migrate from the ConfigMap of v0.9 to v0.12"))
     carry_over_settings(old)
-    run_with_release_files(old, documented("Replace MetalLB"))
+    run_with_release_files(old, documented("Replace MetalLB", 1, 2, 3))
     wait_installed(old, 120)
     service(old, "new")
     assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in assigned.values()

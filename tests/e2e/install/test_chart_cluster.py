@@ -47,7 +47,8 @@ def documented(section):
 
 
 def migration_commands(helm, directory):
-    return [for_helm(helm, directory, line) for line in docs.commands("how-to/migration", "Migrate from MetalLB's chart")]
+    """Returns the commands up to the upgrade, without the last one, which waits for the rollout."""
+    return [for_helm(helm, directory, line) for line in docs.commands("how-to/migration", "Migrate from MetalLB's chart")[:-1]]
 
 
 def rollback_commands(helm, directory, *numbers):
@@ -493,7 +494,8 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
 
     cluster.wait_for(lambda: cluster.client().curl(assigned[0], timeout=1), 60, "a response after the failure")
-    shell(cluster, rollback)
+    for line in rollback_commands(helm, tmp_path, 2, 3):
+        shell(cluster, line)
     assert cluster.get("Deployment", "metallb-controller", SYSTEM) and cluster.get("BGPPeer", "spine", SYSTEM)
     assert json.loads(shell(cluster, f"{helm} get values metallb -n {SYSTEM} -o json")) == {"speaker": {"logLevel": "warn"}}
     cluster.wait_for(lambda: all_speakers_upstream(cluster), 120, "MetalLB's speakers")

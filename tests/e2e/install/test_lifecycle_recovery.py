@@ -12,7 +12,7 @@ CLASS = "example.org/lan"
 
 def assert_restored(cluster, name, settings):
     """Follows the guide's advice, and asserts that metallb-c runs with its settings and serves a new Service."""
-    run_with_release_files(cluster, documented("Replace MetalLB", 1, 3, 4))
+    run_with_release_files(cluster, documented("Replace MetalLB", 1, 3))
     cluster.wait_for(lambda: len(speakers(cluster, "metallb-c")) == len(cluster.nodes), 120, "our speakers")
     assert cluster.get("MetalLB", "metallb", SYSTEM)["spec"] == settings
     cluster.apply(workloads.service(name, selector={"app": "web"}, loadBalancerClass=CLASS))
@@ -40,6 +40,7 @@ def test_recover_from_a_failed_rollback(bare):
     bare.kubectl("-n", SYSTEM, "delete", "quota", "none")
     bare.wait_for(lambda: speakers(bare, "metallb/speaker"), 120, "a speaker of MetalLB")
     assert_restored(bare, "after-step-3", settings)
+    run_with_release_files(bare, documented("Replace MetalLB", 4))
 
     # A reader may repeat any step.
     run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 1, 3, 3, 4, 4), files)
