@@ -4,6 +4,7 @@
 An image is {"files": {container path: host path}, "entrypoint", "cmd", "env", "user"}. Containers also see the host's
 /usr (launch.py), unless the image is a complete root file system: {"rootfs": directory}. Images are keyed by the last
 component of the reference, without the tag. "shared" lists host directories that the containers can write.
+"foreign" marks another project's programs, whose exits are not crashes of ours, even if they have the same names.
 """
 
 import os

@@ -6,6 +6,7 @@ The stand-in's speakers run tests/e2e/install/fake_metallb_speaker.py, and its c
 
 import base64
 import json
+import re
 
 import yaml
 
@@ -144,9 +145,10 @@ def objects(ns, peers, vips):
 
 
 def write_chart(directory, name, items):
-    """Writes a chart of these objects and returns its directory. Only the value speaker.updateStrategy has an effect."""
+    """Writes a chart of these objects and returns its directory. Only the release's name and the value speaker.updateStrategy have an effect."""
     text = "".join(f"---\n{json.dumps(item)}\n" for item in items)
     text = text.replace('"updateStrategy": {"type": "RollingUpdate"}', '"updateStrategy": {{ toJson .Values.speaker.updateStrategy }} ')
+    text = re.sub(r'"metallb(?=[-:](controller|speaker|pod-lister|memberlist)")|(?<=/instance": )"metallb', '"{{ .Release.Name }}', text)
     (directory / "templates").mkdir(parents=True)
     (directory / "Chart.yaml").write_text(f"apiVersion: v2\nname: {name}\nversion: {VERSION}\nappVersion: v{VERSION}\n")
     (directory / "values.yaml").write_text("speaker: {updateStrategy: {type: RollingUpdate}}\n")

@@ -23,6 +23,7 @@ from tests.e2e.lab import SYSTEM, Lab, wait_installed
 def metallb_workload(kind, name):
     found = workload(kind, name, SYSTEM, f"quay.io/metallb/{name}")
     found["spec"]["selector"]["matchLabels"].update(app="metallb", component=name)
+    found["metadata"]["labels"] = {"app": "metallb", "component": name}
     return found
 
 

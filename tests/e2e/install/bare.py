@@ -15,8 +15,8 @@ from tests.support.gossip.peers import build_mlpeer
 ROOT = pathlib.Path(PROJECT)
 
 
-@pytest.fixture(name="bare", scope="module")
-def bare_fixture():
+def bare_cluster(other_images):
+    """Returns a cluster with stand-ins for MetalLB's images, unless `other_images` replaces them."""
     old = {"/speaker": str(ROOT / "tests/e2e/install/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
     images = {
         "metallb-c": {**product_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
@@ -25,7 +25,12 @@ def bare_fixture():
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
         **helper_images(),
     }
-    with Cluster(nodes=2, images=images, faults=False) as cluster:
+    return Cluster(nodes=2, images=images | other_images, faults=False)
+
+
+@pytest.fixture(name="bare", scope="module")
+def bare_fixture():
+    with bare_cluster({}) as cluster:
         yield cluster
 
 
@@ -42,9 +47,9 @@ def workload(cluster, name, replicas=2):
     cluster.api.create({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
 
 
-def service(cluster, name, address=None, app="web", namespace="default"):
-    """Creates a Service. Writes `address` to its status, as MetalLB's controller would."""
-    spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}]}
+def service(cluster, name, address=None, app="web", namespace="default", **fields):
+    """Creates a Service with these further fields of its spec. Writes `address` to its status, as MetalLB's controller would."""
+    spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}], **fields}
     meta = {"name": name, "namespace": namespace}
     cluster.api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
     if address:

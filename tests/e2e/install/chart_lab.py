@@ -18,7 +18,7 @@ def cluster_fixture(bare):
     bare.kubectl("delete", "namespace", SYSTEM, "net", "--ignore-not-found")
     bare.kubectl("delete", "service,deployment", "--all", "-n", "default")
     bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
-    for label in ("app=metallb", "app.kubernetes.io/instance=metallb"):
+    for label in ("app=metallb", "app.kubernetes.io/instance"):
         bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
         bare.kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", "-l", label)
         bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fakes for MetalLB's frr-k8s mode, with the behavior and the delays of frr-k8s v0.0.25: fake_frr_k8s.py daemon|webhook|writer
+"""Fakes for MetalLB's frr-k8s mode, with the behavior and the delays of frr-k8s v0.0.25: fake_frr_k8s.py daemon|webhook|writer|sidecar
 
 daemon   Runs BIRD with the BGP and BFD sessions of the node's FRRConfigurations. Holds the BFD ports even without sessions.
          If another process has them at startup, it runs no BFD and never becomes ready.
 webhook  Admits every FRRConfiguration, but starts late.
 writer   The part of MetalLB's speaker that creates the node's FRRConfiguration, from $SPECS.
+sidecar  For the other modes: runs BIRD with the sessions in $SPECS.
 """
 
 import http.server
@@ -30,7 +31,7 @@ def request(body=None):
     """Lists the FRRConfigurations of the pod's namespace, or creates `body`. Returns the response, or None after an error."""
     url = (f"https://{os.environ['KUBERNETES_SERVICE_HOST']}:{os.environ['KUBERNETES_SERVICE_PORT']}"
            f"/apis/frrk8s.metallb.io/v1beta1/namespaces/{(ACCOUNT / 'namespace').read_text()}/frrconfigurations")
-    headers = {"Authorization": f"Bearer {(ACCOUNT / 'token').read_text()}", "Content-Type": "application/json"}
+    headers = {"Authorization": f"Bearer {(ACCOUNT / 'token').read_text()}", "Content-Type": "application/json", "User-Agent": "speaker"}
     try:
         with urllib.request.urlopen(urllib.request.Request(url, body and json.dumps(body).encode(), headers), timeout=15,
                                     context=ssl.create_default_context(cafile=ACCOUNT / "ca.crt")) as response:
@@ -109,5 +110,10 @@ def writer():
             request({"apiVersion": "frrk8s.metallb.io/v1beta1", "kind": "FRRConfiguration", "metadata": {"name": name}, "spec": spec})
 
 
+def sidecar():
+    pathlib.Path("/tmp/bird.conf").write_text(bird_config([{"spec": json.loads(os.environ["SPECS"])[NODE]}], False))
+    os.execv("/usr/sbin/bird", ["bird", "-f", "-c", "/tmp/bird.conf", "-s", "/tmp/bird.ctl"])
+
+
 if __name__ == "__main__":
-    {"daemon": daemon, "webhook": webhook, "writer": writer}[sys.argv[1]]()
+    {"daemon": daemon, "webhook": webhook, "writer": writer, "sidecar": sidecar}[sys.argv[1]]()

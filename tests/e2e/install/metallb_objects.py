@@ -40,7 +40,7 @@ def metallb_objects(cluster, vips):
             pod["containers"][0]["env"] = [{"name": "METALLB_ML_SECRET_NAME", "value": "memberlist"}]
         labels = {"app": "metallb", "component": name}
         yield obj("v1", "ServiceAccount", name)
-        yield obj("apps/v1", of_chart["kind"], name,
+        yield obj("apps/v1", of_chart["kind"], name, metadata={"name": name, "namespace": SYSTEM, "labels": labels},
                   spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})
 
 

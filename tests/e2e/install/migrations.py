@@ -1,53 +1,102 @@
 # SPDX-License-Identifier: Apache-2.0
 """Follows docs/how-to/migration.md with each tool. Flux and Argo CD are replayed with Helm and kubectl.
 
-Every class has these steps: install MetalLB, prepare, upgrade (possibly to a missing image), finish, and roll back.
-`bgp` says whether the cluster has BGPPeers.
+Every class has these steps: install MetalLB, prepare, upgrade, finish, and roll back. The guide's commands run as printed,
+except that MetalLB's chart is a directory, and that a wait which is meant to fail gets a short timeout.
 """
 
 import json
 import re
+import shutil
 
 import yaml
 
 from tests.e2e.cli.migration_guide import carry_over_settings
 from tests.e2e.docs.steps import paste, step
 from tests.e2e.install.chart_lab import environment
+from tests.e2e.install.old_metallb import FRR_K8S, NATIVE, OLD_CHART, OLD_MANIFEST
 from tests.e2e.lab import SYSTEM
-from tests.helm import chart, metallb
+from tests.helm import chart
 from tests.kubeadm import docs
 
 PAGE = "how-to/migration"
+ONE_NODE, FROM_CHART, REPLACE = "With BGPPeers, move one node first", "Migrate from MetalLB's chart", "Replace MetalLB"
 MOVE, MOVE_BACK = "Move BGP from the bundled frr-k8s", "Move BGP back to the bundled frr-k8s"
 PROTECT = "Protect frr-k8s from pruning"
-TO_CHART, TO_MANIFESTS = "Roll back to MetalLB's chart", "Roll back to MetalLB's manifests"
-OLD_CHART, OLD_MANIFEST = "metallb/metallb", "metallb-native.yaml"  # paths in the administrator's directory
+TO_CHART, TO_MANIFESTS, WITH_GITOPS = "Roll back to MetalLB's chart", "Roll back to MetalLB's manifests", "Roll back with GitOps"
+ON_DELETE = {"speaker": {"updateStrategy": {"type": "OnDelete"}}}
 TRACKING = "argocd.argoproj.io/tracking-id"
 
 
+def inline(heading, start):
+    """Returns the inline code in a section that begins with `start`, or ""."""
+    return next((span for span in re.findall(r"`([^`\n]+)`", docs.section(PAGE, heading)) if span.startswith(start)), "")
+
+
 class Admin:
-    """Pastes commands into a shell in `directory`."""
+    """Pastes commands into a shell in `directory`. `old` is from old_metallb.py, and `bgp` is its backend, or None without BGPPeers."""
 
-    helm, shell = "helm", "bash"
+    helm, shell, release = "helm", "bash", "metallb"
 
-    def __init__(self, cluster, directory, bgp=False):
-        self.cluster, self.directory, self.bgp = cluster, directory, bgp
+    def __init__(self, cluster, directory, old, bgp=None):
+        self.cluster, self.directory, self.old, self.bgp = cluster, directory, old, bgp
+        self.node = cluster.nodes[0]  # moves first
+        self.chart, self.image = chart.CHART, "metallb-c"
         self.synced = {}
+        (directory / "bin").mkdir()
+        (directory / "bin/helm").symlink_to(chart.binary(self.helm))
+
+    @property
+    def prefix(self):
+        """The prefix of the workloads' names."""
+        return f"{self.release}-"
+
+    def use_image(self, name):
+        """Selects a release of metallb-c with this image. The nodes have only "metallb-c"."""
+        self.chart, self.image = self.directory / f"chart-{name}", name
+        if not self.chart.exists():
+            shutil.copytree(chart.CHART, self.chart)
+            values = self.chart / "values.yaml"
+            values.write_text(values.read_text().replace("repository: metallb-c", f"repository: {name}"))
+
+    def environment(self):
+        env = environment(self.cluster)
+        return env | {"PATH": f"{self.directory}/bin:{env['PATH']}", "CHART": str(self.chart), "OLD_VERSION": self.old.version, "NODE": self.node.name}
 
     def run(self, *lines):
         code = re.sub(r"(?m)^helm repo add .*", "", "\n".join(lines))
-        if self.helm == "helm3":
-            code = re.sub(r"(?m)^helm ", "helm3 ", code).replace(" --server-side=false", "")
-        return paste(code, self.shell, {**environment(self.cluster), "OLD_VERSION": metallb.VERSION}, cwd=self.directory)
+        if self.helm == "helm3":  # as the guide says
+            code = code.replace(" --server-side=false", "")
+        return paste(code, self.shell, self.environment(), cwd=self.directory)
+
+    def run_failing(self, line):
+        """Runs a command that must fail, and returns its output."""
+        return self.run(f"if {line} 2>&1; then exit 1; fi")
 
     def follow(self, heading, *numbers):
         """Runs the numbered steps of a section, or else its unnumbered commands."""
         return self.run(*([step(PAGE, heading, number) for number in numbers] or docs.commands(PAGE, heading)))
 
+    def wait(self, command):
+        """Runs a guide's command that waits for the rollout, which cannot finish with a missing image."""
+        if self.image == "metallb-c":
+            self.run(command)
+        else:
+            self.run_failing(f"{command} --timeout=5s")
+
+    def upgrade(self):
+        """Runs the migration. With native BGP, move_first_node() and move_other_nodes() are its two halves."""
+        if self.bgp == NATIVE:
+            self.move_first_node()
+            self.follow(ONE_NODE, 3)
+            self.move_other_nodes()
+        else:
+            self.move_all_nodes()
+
     def sync(self, objects):
         """Like Argo CD, applies the objects server-side, and prunes those of earlier syncs that it still tracks."""
         for obj in objects:
-            obj["metadata"].setdefault("annotations", {})[TRACKING] = "metallb"
+            obj["metadata"]["annotations"] = (obj["metadata"].get("annotations") or {}) | {TRACKING: "metallb"}
         self.cluster.kubectl("apply", "--server-side", "--force-conflicts", "--field-manager=gitops", "-f", "-",
                              stdin=yaml.safe_dump_all({**obj, "metadata": {"namespace": SYSTEM, **obj["metadata"]}} for obj in objects))
         wanted = chart.by_name(objects)
@@ -61,37 +110,42 @@ class Admin:
 
 class Helm(Admin):
     def install(self):
-        self.run(f"helm install metallb {OLD_CHART} -n {SYSTEM}")
-
-    def _commands(self):
-        return docs.commands(PAGE, "Migrate from MetalLB's chart")
+        (self.directory / "values.json").write_text(json.dumps(self.old.values))
+        self.run(f"helm install metallb {OLD_CHART} -n {SYSTEM} --values values.json")
 
     def prepare(self):
-        if self.bgp:
-            self.follow(MOVE, 1, 2, 3)
-        else:
-            self.run(*self._commands()[:-1])
+        self.run(step(PAGE, MOVE, 1) if self.bgp == FRR_K8S else "\n".join(docs.commands(PAGE, FROM_CHART)[:-2]))
 
-    def start_upgrade(self, options=""):
-        """Upgrades without waiting for the rollout."""
-        line = step(PAGE, MOVE, 4).splitlines()[0] if self.bgp else self._commands()[-1]
-        self.run(line.replace("--wait", options))
+    def commands(self):
+        """Returns the guide's upgrade, and its command that waits."""
+        return step(PAGE, MOVE, 2).splitlines() if self.bgp == FRR_K8S else docs.commands(PAGE, FROM_CHART)[-2:]
 
-    def upgrade(self, image="metallb-c"):
-        if image != "metallb-c":
-            self.start_upgrade(f"--set image.repository={image}")
-        else:
-            self.run(step(PAGE, MOVE, 4) if self.bgp else self._commands()[-1])
+    def move_all_nodes(self):
+        upgrade, wait = self.commands()
+        self.run(upgrade)
+        self.wait(wait)
+
+    move_other_nodes = move_all_nodes
+
+    def move_first_node(self):
+        self.run(f"{self.commands()[0]} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
 
     def finish(self):
-        if self.bgp:
-            self.follow(MOVE, 5)
+        if self.bgp == FRR_K8S:
+            self.follow(MOVE, 3)
 
-    def roll_back(self):
+    def roll_back(self, check_first_node):
+        """With native BGP, calls check_first_node() where the guide says to look at the router."""
         self.follow(TO_CHART, 1, 2)
-        if self.bgp:
+        if self.bgp == FRR_K8S:
             self.follow(MOVE_BACK, 1, 2, 3)
+        if self.bgp == NATIVE:
+            self.run(f"{step(PAGE, TO_CHART, 3).strip()} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
+            check_first_node()
         self.follow(TO_CHART, 3)
+
+    def finish_rollback(self):
+        self.follow(TO_CHART, 4)
 
 
 class Helm3(Helm):
@@ -99,49 +153,84 @@ class Helm3(Helm):
 
 
 class ArgoCd(Admin):
-    finish = Helm.finish
+    finish, finish_rollback = Helm.finish, Helm.finish_rollback
 
     def reconcile(self, source, values):
-        self.sync(chart.objects(chart.run(chart=source, values=values)))
+        """Syncs a chart with these values in addition to MetalLB's."""
+        self.sync(chart.objects(chart.run(chart=source, values=self.old.values | values, release=self.release)))
 
     def install(self):
         self.reconcile(self.directory / OLD_CHART, {})
 
+    revert = install
+
     def prepare(self):
-        if self.bgp:
-            (self.directory / "old-values.yaml").touch()
+        if self.bgp == FRR_K8S:
+            (self.directory / "old-values.yaml").write_text(json.dumps(self.old.values))
             self.follow(PROTECT, 1)
-            self.follow(MOVE, 3)
 
-    def upgrade(self, image="metallb-c"):
-        values = yaml.safe_load(docs.yaml_example(PAGE, PROTECT)) if self.bgp else {}
+    def move_all_nodes(self, values=None):
         self.follow("Migrate with GitOps")
-        self.reconcile(chart.CHART, values | {"image": {"repository": image}})
+        self.reconcile(self.chart, yaml.safe_load(docs.yaml_example(PAGE, PROTECT)) if self.bgp == FRR_K8S else values or {})
 
-    def roll_back(self):
-        self.follow("Roll back with GitOps")
+    def move_first_node(self):
+        self.move_all_nodes(ON_DELETE)
+        self.follow(ONE_NODE, 1)
+
+    def move_other_nodes(self):
+        self.reconcile(self.chart, {})
+
+    def roll_back(self, check_first_node):
+        self.follow(WITH_GITOPS)
         self.follow(TO_CHART, 2)
         if self.bgp:
-            self.reconcile(self.directory / OLD_CHART, {"speaker": {"updateStrategy": {"type": "OnDelete"}}})
+            self.reconcile(self.directory / OLD_CHART, ON_DELETE)
+        if self.bgp == FRR_K8S:
             self.run(step(PAGE, MOVE_BACK, 1).splitlines()[1])
             self.follow(MOVE_BACK, 2, 3)
-        self.install()
+        if self.bgp == NATIVE:
+            self.follow(ONE_NODE, 1)
+            check_first_node()
+        self.revert()
 
 
 class Flux(ArgoCd):
-    def reconcile(self, source, values):
-        """Like helm-controller, first uninstalls the release if the name of its chart changes."""
-        name = yaml.safe_load((source / "Chart.yaml").read_text())["name"]
+    """`options` are for Helm. By default, this class does not wait, as with a HelmRelease's disableWait."""
+
+    options = ""
+    applied = None  # the chart and values of the newest revision
+
+    def reconcile(self, source, values, forced=False):
+        """Like helm-controller, compares the chart and values with the newest revision, whatever has happened to the cluster."""
+        values, metadata = self.old.values | values, yaml.safe_load((source / "Chart.yaml").read_text())
         for release in json.loads(self.run(f"helm list -n {SYSTEM} -o json")):
-            if release["chart"].rpartition("-")[0] != name:
-                self.run(f"helm uninstall metallb -n {SYSTEM} --wait")
+            if release["chart"].rpartition("-")[0] != metadata["name"]:
+                self.run(f"helm uninstall {self.release} -n {SYSTEM} --wait")
+            elif not forced and self.applied == (source, values):
+                return
         (self.directory / "values.json").write_text(json.dumps(values))
-        self.run(f"helm upgrade --install metallb '{source}' -n {SYSTEM} --reset-values --values values.json --force-conflicts")
+        try:
+            self.run(f"helm upgrade --install {self.release} '{source}' -n {SYSTEM} --reset-values --values values.json --force-conflicts {self.options}")
+        finally:
+            (revision,) = json.loads(self.run(f"helm history {self.release} -n {SYSTEM} --max 1 -o json"))
+            if revision["chart"] == f"{metadata['name']}-{metadata['version']}":
+                self.applied = source, values
+
+    def revert(self):
+        self.reconcile(self.directory / OLD_CHART, {}, forced="--force" in inline(WITH_GITOPS, "flux reconcile"))
+
+
+class FluxWithoutReleaseName(Flux):
+    """Flux prefixes the HelmRelease's name with its targetNamespace."""
+
+    release = f"{SYSTEM}-metallb"
 
 
 class Kubectl(Admin):
-    def render(self, image):
-        return self.run(f"'{chart.ROOT}/hack/render' --image {image}:latest -")
+    prefix = ""
+
+    def render(self):
+        return self.run(f"'{chart.ROOT}/hack/render' --image {self.image}:latest -")
 
     def install(self):
         self.run(f"kubectl apply -f {OLD_MANIFEST}")
@@ -149,33 +238,60 @@ class Kubectl(Admin):
     def prepare(self):
         carry_over_settings(self.cluster)
 
-    def upgrade(self, image="metallb-c"):
-        (self.directory / "metallb-c.yaml").write_text(self.render(image))
-        self.follow("Replace MetalLB", 1)
-        apply, wait = step(PAGE, "Replace MetalLB", 3).splitlines()
-        self.run(apply, wait if image == "metallb-c" else "")
+    def apply(self):
+        (self.directory / "metallb-c.yaml").write_text(self.render())
+        apply, wait = step(PAGE, REPLACE, 3).splitlines()
+        self.run(apply)
+        self.wait(wait)
+
+    def move_all_nodes(self):
+        self.follow(REPLACE, 1)
+        self.apply()
+
+    def move_first_node(self):
+        self.follow(REPLACE, 1)
+        self.follow(ONE_NODE, 2)
+        self.apply()
+
+    def move_other_nodes(self):
+        self.follow(ONE_NODE, 4)
 
     def finish(self):
-        self.follow("Replace MetalLB", 4)
+        self.follow(REPLACE, 4)
 
-    def roll_back(self):
-        self.follow(TO_MANIFESTS, 1, 3, 4)
+    def revert(self):
+        self.follow(TO_MANIFESTS, 3)
+
+    def roll_back(self, check_first_node):
+        self.follow(TO_MANIFESTS, 1)
+        if self.bgp:
+            self.follow(ONE_NODE, 2)
+        self.revert()
+        if self.bgp:
+            check_first_node()
+            self.follow(ONE_NODE, 4)
+
+    def finish_rollback(self):
+        self.follow(TO_MANIFESTS, 4)
 
 
 class ManifestWithGitOps(Kubectl):
     def install(self):
         namespace = yaml.safe_load((chart.ROOT / "config/default/namespace.yaml").read_text())
-        self.sync([namespace, *chart.objects((self.directory / OLD_MANIFEST).read_text())])
+        self.sync([namespace, *(obj for obj in chart.objects((self.directory / OLD_MANIFEST).read_text()) if obj["kind"] != "Namespace")])
 
-    def upgrade(self, image="metallb-c"):
-        self.follow("Replace MetalLB", 1)
+    revert = install
+
+    def apply(self):
         self.follow("Migrate with GitOps")
-        self.sync(chart.objects(self.render(image)))
+        self.sync(chart.objects(self.render()))
 
     def finish(self):
         """Pruning has deleted MetalLB's RBAC permissions."""
 
-    def roll_back(self):
-        self.follow("Roll back with GitOps")
-        self.follow(TO_MANIFESTS, 1)
-        self.install()
+    def roll_back(self, check_first_node):
+        self.follow(WITH_GITOPS)
+        super().roll_back(check_first_node)
+
+    def finish_rollback(self):
+        self.run(step(PAGE, TO_MANIFESTS, 4).splitlines()[-1])

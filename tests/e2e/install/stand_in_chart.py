@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Generates a stand-in for MetalLB's default chart, which bundles frr-k8s. fake_frr_k8s.py has the programs."""
+"""Generates a stand-in for MetalLB's chart with BGP, which by default bundles frr-k8s. fake_frr_k8s.py has the programs."""
 
 import base64
 import json
@@ -51,13 +51,24 @@ def _subchart(pki):
     yield _obj("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "frr-k8s-validating-webhook-configuration", webhooks=[webhook])
 
 
-def write(directory, cluster, layer2_vips, specs):
-    """Writes the chart and returns its directory. `specs` has the spec of each node's FRRConfiguration, and is empty without BGPPeers."""
+def sidecar(specs):
+    """Returns a container for the speaker's pod that runs the BGP sessions, which thus end with the pod."""
+    return {**_container("sidecar", SPECS=json.dumps(specs)), "securityContext": {"capabilities": {"add": ["NET_ADMIN"]}}}
+
+
+def write(directory, cluster, layer2_vips, specs, native=False):
+    """Writes the chart and returns its directory. `specs` has the spec of each node's FRRConfiguration, and is empty without BGPPeers.
+
+    With `native`, the speakers have these sessions themselves, and there is no frr-k8s.
+    """
     objects = chart.by_name(metallb.objects(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], layer2_vips))
     del objects["CustomResourceDefinition", "frrconfigurations.frrk8s.metallb.io"]
     objects["ClusterRole", "metallb:speaker"]["rules"].append({**RESOURCE, "verbs": ["list", "create"]})
     # The controller serves no webhook, but the tests create BGPPeers.
     objects["ValidatingWebhookConfiguration", "metallb-webhook-configuration"]["webhooks"][0]["failurePolicy"] = "Ignore"
+    if native:
+        chart.pod(objects, "speaker")["containers"].append(sidecar(specs))
+        return metallb.write_chart(directory, "metallb", objects.values())
     chart.container(objects, "speaker")["env"].append({"name": "METALLB_BGP_TYPE", "value": "frr-k8s"})
     if specs:
         chart.pod(objects, "speaker")["containers"].append(_container("writer", SPECS=json.dumps(specs)))
