@@ -20,9 +20,9 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.bench.layer2_idle import rss_mb
 from tests.support.bfd.wire import BfdLab
 from tests.support.bgp.probe import ROOT, wait_for
+from tests.support.usage import memory_mib
 
 INTERVALS_MS = (50, 100, 300)
 
@@ -92,7 +92,7 @@ def cost(sessions, seconds):
         before, start = lab.probe.status(), time.monotonic()
         time.sleep(seconds)
         after, elapsed = lab.probe.status(), time.monotonic() - start
-        memory = rss_mb(lab.probe.process.pid)
+        memory = memory_mib(lab.probe.process.pid)
     finally:
         lab.close()
     cpu = (after["cpu_us"] - before["cpu_us"]) / elapsed / 1e4
@@ -100,7 +100,7 @@ def cost(sessions, seconds):
         p["sent"] + p["received"] for p in before["peers"])
     report(f"{sessions} sessions at 3x100 ms, CPU", "%", [round(cpu, 2)])
     report(f"{sessions} sessions, packets in and out", "1/s", [round(packets / elapsed)])
-    report(f"{sessions} sessions, RSS", "MB", [round(memory, 1)])
+    report(f"{sessions} sessions, RSS", "MiB", [round(memory, 1)])
     downs = [p["down"] for p in after["peers"]]
     report(f"{sessions} sessions, flaps in {seconds} s", "", downs, sum(downs))
 

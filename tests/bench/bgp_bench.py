@@ -19,7 +19,7 @@ import tempfile
 import threading
 import time
 
-from tests.bench.operator_bench import HZ, Operator, delete_services, make_services, service
+from tests.bench.operator_bench import Operator, delete_services, make_services, service
 from tests.bench.scale import post_slice, slices_path
 from tests.cluster import Cluster, procs
 from tests.cluster.images import PROJECT, find_program
@@ -30,6 +30,7 @@ from tests.results import print_result
 from tests.support.bgp import wire
 from tests.support.bgp.probe import Probe, wait_for
 from tests.support.bgp.routers import ASN, Frr
+from tests.support.usage import cpu_seconds, memory_mib
 
 BUILD = pathlib.Path(os.environ.get("METALLB_BUILD", pathlib.Path(PROJECT, "build", "release")))
 MY_ASN = 64512
@@ -46,21 +47,13 @@ class Usage:
 
     def __init__(self, pid):
         self._pid = pid
-        self._before = self._cpu()
-
-    def _cpu(self):
-        fields = pathlib.Path(f"/proc/{self._pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / HZ
+        self._before = cpu_seconds(pid)
 
     def cpu_s(self):
-        return self._cpu() - self._before
+        return cpu_seconds(self._pid) - self._before
 
     def peak_mib(self):
-        status = pathlib.Path(f"/proc/{self._pid}/status").read_text()
-        return int(status.split("VmHWM:", 1)[1].split()[0]) / 1024
-
-
-# ---- on a control plane ----
+        return memory_mib(self._pid, "VmHWM")
 
 
 class KernelRoutes:
@@ -194,11 +187,8 @@ def bench_restart(cluster, machine, speaker, routes, count, runs):
     names = [f"s{number}" for number in range(count)]
     for name in names:
         make_endpoint(cluster, name)
-    usage = Usage(speaker.process.pid)
     make_services(cluster, names, selectorless_service)
     routes.wait_count(count)
-    report(f"{count} Services created, speaker CPU", "s", [usage.cpu_s()])
-    report(f"{count} Services created, speaker peak RSS", "MiB", [usage.peak_mib()])
     seconds, cpu, rss = [], [], []
     for _ in range(runs):
         speaker.stop()

@@ -15,10 +15,54 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.bench.layer2_idle import NAMESPACE, make_services, owners
+from tests.bench.scale import post_slice, slices_path
 from tests.cluster import Cluster, traffic
 from tests.e2e.bgp.bgp_lab import replace_speaker
-from tests.e2e.lab import ingress_of, install, wait_installed
+from tests.e2e.lab import SYSTEM, ingress_of, install, wait_installed
+
+NAMESPACE = "bench"
+
+
+def start_backend(cluster):
+    """Starts a backend pod and returns its IP."""
+    spec = {"nodeName": "node1", "automountServiceAccountToken": False, "containers": [{"name": "backend", "image": "backend"}]}
+    cluster.api.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "backend", "namespace": "default"}, "spec": spec})
+    return cluster.wait_for(lambda: cluster.get("Pod", "backend", "default")["status"].get("podIP"), 60, "the backend's IP")
+
+
+def make_services(cluster, count):
+    api = cluster.api
+    api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
+    meta = {"name": "bench", "namespace": SYSTEM}
+    pool = {"addresses": [cluster.plan.pool4(0, count)]}
+    api.create({"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": meta, "spec": pool})
+    api.create({"apiVersion": "metallb.io/v1beta1", "kind": "L2Advertisement", "metadata": meta, "spec": {}})
+    backend = start_backend(cluster)
+    path = slices_path(api, NAMESPACE)
+    for number in range(count):
+        name = f"s{number}"
+        spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
+        meta = {"name": name, "namespace": NAMESPACE}
+        api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
+        endpoint = {"addresses": [backend], "conditions": {"ready": True}, "nodeName": "node1"}
+        labels = {"kubernetes.io/service-name": name}
+        endpoint_slice = {
+            "kind": "EndpointSlice",
+            "metadata": {"name": f"{name}-1", "namespace": NAMESPACE, "labels": labels},
+            "addressType": "IPv4",
+            "endpoints": [endpoint],
+            "ports": [{"port": 8080, "protocol": "TCP"}],
+        }
+        post_slice(api, path, endpoint_slice)
+
+
+def owners(cluster):
+    """Returns the number of ServiceL2Status objects per node."""
+    counts = {}
+    for item in cluster.api.list("ServiceL2Status", SYSTEM):
+        node = item.get("status", {}).get("node")
+        counts[node] = counts.get(node, 0) + 1
+    return counts
 
 
 def addresses_of(cluster, node, count):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the operator's IP allocation latency and resource usage on a control plane without nodes.
+"""Measures the operator's IP allocation latency on a control plane without nodes.
 
-    python3 -m tests.bench.operator_bench [--services N] [--singles N] [--runs N]
+    python3 -m tests.bench.operator_bench [--singles N] [--runs N]
 
 KUBEBUILDER_ASSETS selects the control plane and METALLB_BUILD the build (default: build/release). Prints one JSON
 object per result: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
@@ -23,8 +23,6 @@ from tests.cluster import Cluster, procs
 from tests.cluster.images import PROJECT, find_program
 from tests.e2e.lab import SYSTEM, ingress_of
 from tests.results import print_result
-
-HZ = os.sysconf("SC_CLK_TCK")
 
 
 def report(metric, unit, values):
@@ -106,14 +104,6 @@ class Operator:
     def log_text(self):
         return self.process.log.read_text()
 
-    def cpu_s(self):
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / HZ
-
-    def peak_mib(self):
-        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(status.split("VmHWM:", 1)[1].split()[0]) / 1024
-
 
 def pool(cluster, addresses="10.200.0.0/16", name="bench"):
     meta = {"name": name, "namespace": SYSTEM}
@@ -136,24 +126,6 @@ def delete_services(cluster):
     names = [item["metadata"]["name"] for item in cluster.api.list("Service", "default")]
     with concurrent.futures.ThreadPoolExecutor(8) as threads:
         list(threads.map(lambda n: n == "kubernetes" or cluster.api.delete("Service", n, "default"), names))
-
-
-def bench_pending(cluster, watcher, count, runs):
-    seconds, cpu, rss = [], [], []
-    names = [f"s{number}" for number in range(count)]
-    for _ in range(runs):
-        delete_services(cluster)
-        make_services(cluster, names)
-        watcher.reset()
-        started = time.monotonic()
-        with Operator(cluster) as operator:
-            seconds.append(max(watcher.wait(names)) - started)
-            cpu.append(operator.cpu_s())
-            rss.append(operator.peak_mib())
-        delete_services(cluster)
-    report(f"{count} pending Services, start to all assigned", "s", seconds)
-    report(f"{count} pending Services, CPU", "s", cpu)
-    report(f"{count} pending Services, peak RSS", "MiB", rss)
 
 
 def percentiles(what, durations):
@@ -211,23 +183,20 @@ def bench_baseline(cluster, watcher, count):
     delete_services(cluster)
 
 
-def main(argv=None):
+def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--singles", type=int, default=200)
     parser.add_argument("--runs", type=int, default=3)
-    args = parser.parse_args(argv)
+    args = parser.parse_args()
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
         cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         pool(cluster)
         watcher = Watcher(cluster)
-        if args.singles:
-            bench_baseline(cluster, watcher, args.singles)
-            bench_single(cluster, watcher, args.singles)
-            bench_killed(cluster, watcher, args.runs)
-        bench_pending(cluster, watcher, args.services, args.runs)
+        bench_baseline(cluster, watcher, args.singles)
+        bench_single(cluster, watcher, args.singles)
+        bench_killed(cluster, watcher, args.runs)
 
 
 if __name__ == "__main__":

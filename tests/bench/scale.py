@@ -22,13 +22,14 @@ import tempfile
 import time
 import zlib
 
-from tests.bench.operator_bench import HZ, Watcher
+from tests.bench.operator_bench import Watcher
 from tests.cluster import Cluster, procs
 from tests.cluster.images import PROJECT, built_image, find_program
 from tests.cluster.kube import ApiError
 from tests.cluster.traffic import ArpProbe
 from tests.e2e.lab import SYSTEM, ingress_of
 from tests.results import print_result
+from tests.support.usage import cpu_seconds
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "metallb-c")
 CACHE_VERSION = 2  # increment to invalidate the cached etcd data
@@ -247,8 +248,7 @@ class Program:
         return link["stats64"]["rx"]["bytes"]
 
     def cpu_s(self):
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / HZ
+        return cpu_seconds(self.process.pid)
 
     def memory_mb(self, what):
         """Returns a field of smaps_rollup, "Rss" or "Pss", in MB."""

@@ -14,7 +14,6 @@ import collections
 import contextlib
 import ipaddress
 import json
-import os
 import pathlib
 import random
 import socket
@@ -27,6 +26,7 @@ from tests.e2e.lab import SYSTEM, Lab, ingress_of, install
 from tests.e2e.stored import encode, etcd, store
 from tests.kubeadm import cgroups
 from tests.results import print_result
+from tests.support.usage import cpu_seconds, memory_mib
 
 OUTAGE_S = 3
 QUIET_S = 8  # without an announcement, after which the speakers count as settled
@@ -188,10 +188,6 @@ def speakers(lab):
     return [lab.speaker(node.name) for node in lab.cluster.nodes]
 
 
-def anonymous_mib(pid):
-    return int(pathlib.Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0]) / 1024
-
-
 def is_alive(connection):
     try:
         return connection.send(b".") == 1
@@ -238,11 +234,6 @@ def carrier_loss(lab, arp, vips, millicores):
             ("VIPs of the node", "VIPs"): counts[victim.name],
             ("VIPs taken over", "VIPs"): len(taken_at),
             ("last takeover", "s"): max(taken_at.values())}
-
-
-def cpu_seconds(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def owned_since(frames, owners):
@@ -316,7 +307,7 @@ def run(steps):
                     services.grow(count)
                     for name in ("speaker", "controller"):
                         pids = [item["pid"] for item in cluster.containers(SYSTEM, name) if item["pid"]]
-                        yield f"{count} VIPs: anonymous memory of the largest {name}", "MiB", max(map(anonymous_mib, pids))
+                        yield f"{count} VIPs: anonymous memory of the largest {name}", "MiB", max(memory_mib(pid, "RssAnon") for pid in pids)
                 title, measure = FAULTS[fault]
                 for (metric, unit), value in measure(lab, arp, services.vips, millicores).items():
                     yield f"{count} VIPs, {f'{millicores}m' if millicores else 'no'} CPU limit, {title}: {metric}", unit, value

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the rows of docs/benchmarks.md, five times each.
 
-    python3 -m tests.bench.summary [power] [faults] [resources]
+    python3 -m tests.bench.summary [power] [faults]
 """
 
 import sys
 
-from tests.bench import failover, operator_bench
+from tests.bench import failover
 from tests.e2e.failover.cases import DATA_PLANE_FAULTS, FAULTS
 from tests.kubeadm import node_loss
 
@@ -25,11 +25,7 @@ def faults():
     failover.measure_faults(*([fault for fault in group if fault.name in FAULT_NAMES] for group in (FAULTS, DATA_PLANE_FAULTS)), RUNS)
 
 
-def resources():
-    operator_bench.main([f"--runs={RUNS}", "--singles=0"])
-
-
 if __name__ == "__main__":
-    for part in power, faults, resources:
+    for part in power, faults:
         if part.__name__ in sys.argv[1:] or not sys.argv[1:]:
             part()

@@ -27,7 +27,7 @@ Addresses: cluster.plan.pool4(first, count) and pool6 give ranges of the LAN for
 Nodes (node.py): kill start set_not_ready partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
 Clients (client.py): run curl arping ndisc neighbor flush_neighbors; created on demand by name.
 Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (a request every 10 ms), Sniffer (frames),
-  Streams (long-lived connections), RouteMonitor (a router's next hops).
+  Streams (long-lived connections), Downloads, RouteMonitor (a router's next hops).
 """
 
 from .cluster import Cluster

@@ -229,7 +229,7 @@ class Container:
         try:
             await self._flush_log()
         finally:  # stop() cancels this task
-            if crashes.is_daemon(program):
+            if crashes.is_daemon(program) and not self.owner.agent.image(self.spec["image"]).get("foreign"):
                 self._journal(program, crashes.status_of(code), requested)
         details = {"exitCode": crashes.status_of(code), "startedAt": start, "finishedAt": timestamp()}
         details["reason"] = "Completed" if code == 0 else "Error"
@@ -324,6 +324,9 @@ class Container:
             return
         if self.pid is None:
             self._task.cancel()
+        elif hook := (self.spec.get("lifecycle") or {}).get("preStop", {}).get("sleep"):  # the only supported kind of hook
+            await asyncio.sleep(min(hook["seconds"], grace))
+            grace = max(2, grace - hook["seconds"])
         await self._terminate(grace)
         await asyncio.gather(self._task, return_exceptions=True)
 

@@ -275,6 +275,39 @@ class Streams(Worker):
                 return
 
 
+class Downloads(Worker):
+    """Starts one of the backend image's 8-second downloads per second. `broken` counts those that began but did not finish."""
+
+    SIZE = 8192
+    PATIENCE_S = 20  # without data; shorter than the wait at the end of the `with` block
+
+    def __init__(self, client, target):
+        super().__init__(client.ns)
+        self._target = target
+        self.broken = 0
+
+    def body(self):
+        self.ready()
+        asyncio.run(self._run())
+
+    async def _run(self):
+        tasks = []
+        while not self.stopping.is_set():
+            tasks.append(asyncio.create_task(self._download()))
+            await asyncio.sleep(1)
+        await asyncio.gather(*tasks)
+
+    async def _download(self):
+        received = 0
+        with contextlib.suppress(OSError, asyncio.TimeoutError):
+            reader, writer = await asyncio.wait_for(asyncio.open_connection(*self._target), 5)
+            with contextlib.closing(writer):
+                writer.write(b"GET /download HTTP/1.1\r\nHost: test\r\n\r\n")
+                while data := await asyncio.wait_for(reader.read(self.SIZE), self.PATIENCE_S):
+                    received += len(data)
+        self.broken += 0 < received < self.SIZE
+
+
 def next_hops(router, address):
     """Returns the set of gateway IPs of the router's host route to `address`."""
     words = router.run(["ip", "route", "show", address]).stdout.split()

@@ -5,6 +5,7 @@
 GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"
 GET /echo      a line with HOSTNAME, then everything that the client sends (no HTTP header)
 GET /fill      an endless stream of data
+GET /download  8 KiB at 1 KiB per second (no HTTP header)
 GET /unready   makes /healthz return 503 until GET /ready
 
 With DRAIN_SECONDS in the environment, SIGTERM closes the listener, and open connections are served for that long.
@@ -47,12 +48,22 @@ async def fill(writer):
         await writer.drain()
 
 
+async def download(writer):
+    for _ in range(8):
+        writer.write(bytes(1024))
+        await writer.drain()
+        await asyncio.sleep(1)
+
+
 async def serve(reader, writer):
     try:
         request = await reader.readuntil(b"\r\n\r\n")
         path = request.split(b" ")[1].decode()
         if path == "/echo":
             await echo(reader, writer)
+            return
+        if path == "/download":
+            await download(writer)
             return
         if path == "/fill":
             await fill(writer)

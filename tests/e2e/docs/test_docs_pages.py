@@ -245,11 +245,5 @@ def test_the_index_lists_every_page():
     assert set(ROOT.glob("docs/**/*.md")) - listed == {index}
 
 
-def test_the_chart_and_the_readme_show_the_benchmarks(tmp_path):
-    def first_table(page):
-        table = re.search(r"^\|---.*\n((?:\|.*\n)+)", read(ROOT / page).text, re.MULTILINE)[1]
-        return [row.replace("**", "").split("|")[1:4] for row in table.splitlines()]
-
-    assert first_table("README.md") == first_table("docs/benchmarks.md")
-    subprocess.run([ROOT / "hack/plot", tmp_path / "new.svg"], check=True)
-    assert (tmp_path / "new.svg").read_text() == (ROOT / "docs/comparison.svg").read_text(), "run hack/plot"
+def test_the_chart_and_the_tables_show_the_recorded_comparison():
+    subprocess.run([ROOT / "hack/plot", "--check"], check=True)
