@@ -128,7 +128,7 @@ def compile_programs(arch, release="", static=False):
     # Without -B, a native compiler links the host's C library. The linker maps name the static libraries that are used.
     link = shlex.join(["-s", f"-B{root}/usr/lib/{TRIPLETS[arch]}", "-Wl,-Map=%"])
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
-        "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
+        "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O2", "-DBUILD_TESTING=OFF", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
         f"-DMETALLB_WERROR={'ON' if os.environ.get('CI') else ''}", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}",
         f"-DMETALLB_RELEASE={release}", "-DCMAKE_SKIP_RPATH=ON")
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],

@@ -2,7 +2,7 @@
 add_library(mesh STATIC sim/mesh.c)
 target_link_libraries(mesh PUBLIC health_core PRIVATE warnings)
 
-if(METALLB_TESTS)
+if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1.5)
   # cmocka 2 deprecates assertions whose replacements 1.1 lacks.
   if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2)
@@ -35,7 +35,7 @@ function(fuzz_target name)
     add_executable(${name} ${name}.c)
     target_link_libraries(${name} PRIVATE ${ARGN} warnings)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  elseif(METALLB_TESTS)
+  elseif(BUILD_TESTING)
     add_executable(${name} ${name}.c replay.c)
     target_link_libraries(${name} PRIVATE ${ARGN} warnings)
     string(REPLACE "fuzz_" "" corpus ${name})

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The API client against a server that misbehaves: kube_probe is driven by pytest.
-if(METALLB_TESTS)
+if(BUILD_TESTING)
   add_executable(kube_probe kube_probe.c)
   target_link_libraries(kube_probe PRIVATE kube PkgConfig::JSONC)
   add_test(NAME kube_faults
