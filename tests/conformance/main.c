@@ -252,7 +252,7 @@ int main(int argc, char **argv)
 	}
 	int rc = part ? run_file(&opt, part, classes, &counts) : 2;
 
-	if (rc == 0)
+	if (rc == 0 && opt.verbose)
 		print_classes(classes, &counts);
 	json_object_put(classes);
 	if (rc)
