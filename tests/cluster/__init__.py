@@ -13,7 +13,7 @@ Needs root (or a user namespace with network and mount namespaces of its own) an
 Closing a cluster raises an error if one of our programs has crashed (tests/support/crashes.py).
 
 Cluster(nodes, images, faults, node_labels, proxy_mode, overlay)
-  images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
+  images       image name -> files (images.py); default: metallb-c (see product_image()),
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
   proxy_mode   kube-proxy's mode: iptables or nftables; default: $METALLB_PROXY_MODE, or else iptables

@@ -39,8 +39,8 @@ def find_program(directory, name):
     return None
 
 
-def product_image(directory=None):
-    """Returns an image with the built programs at their paths in the release image."""
+def host_image(directory=None):
+    """Returns an image with the programs of a build directory, which use the host's libraries."""
     directory = directory or build_directory()
     files = {}
     for name in PROGRAMS:
@@ -62,6 +62,18 @@ def built_image():
     return {"rootfs": str(PROJECT / "build/image" / arch), **IMAGE_CONFIG}
 
 
+def product_image():
+    """Returns the image under test: the release image if $METALLB_USE_IMAGE is set, else the host's build."""
+    return built_image() if os.environ.get("METALLB_USE_IMAGE") else host_image()
+
+
+def plugin_path():
+    """Returns the kubectl plugin under test: the released one if $METALLB_USE_IMAGE is set, else the host's build."""
+    if os.environ.get("METALLB_USE_IMAGE"):
+        return PROJECT / "build/kubectl-metallb"
+    return build_directory() / "operator/cli/kubectl-metallb"
+
+
 def helper_images():
     """Returns two test images: `backend`, a small HTTP server, and `machine`, which has only the host's programs."""
     backend = pathlib.Path(__file__).with_name("images") / "backend.py"
@@ -73,6 +85,6 @@ def helper_images():
 
 def stuck_image():
     """Returns the project's image with a speaker that never becomes ready."""
-    image = product_image()
+    image = host_image()
     image["files"]["/speaker"] = str(pathlib.Path(__file__).with_name("images") / "never_ready.sh")
     return image

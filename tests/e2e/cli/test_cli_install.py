@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from tests.cluster.images import build_directory, find_program
+from tests.cluster.images import plugin_path
 from tests.kubeadm import release
 
 SHELL = """source <(kubectl-metallb completion bash)
@@ -33,7 +33,7 @@ def executable(path, text):
 def cli_env(tmp_path_factory):
     """Returns an environment with the CLI on the PATH."""
     directory = tmp_path_factory.mktemp("bin")
-    (directory / "kubectl-metallb").symlink_to(find_program(build_directory(), "kubectl-metallb"))
+    (directory / "kubectl-metallb").symlink_to(plugin_path())
     executable(directory / "kubectl_complete-metallb", run(directory / "kubectl-metallb", "completion", "kubectl").stdout)
     return {**os.environ, "PATH": f"{directory}:{os.environ['PATH']}"}
 

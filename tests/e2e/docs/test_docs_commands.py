@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 
-from tests.cluster.images import build_directory
+from tests.cluster.images import plugin_path
 from tests.e2e.cli.doctor import proxy_config_fixture  # noqa: F401
 from tests.e2e.docs.pages import ROOT, read
 
@@ -59,7 +59,7 @@ def shell_env(lab, proxy_config, tmp_path):
     config = json.loads(lab.cluster.kubeconfig.read_text())
     config["contexts"][0]["context"]["namespace"] = lab.namespace
     (tmp_path / "kubeconfig").write_text(json.dumps(config))
-    path = f"{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
+    path = f"{plugin_path().parent}:{os.environ['PATH']}"
     return {**lab.cluster.kubectl_env(), "KUBECONFIG": str(tmp_path / "kubeconfig"), "PATH": path}
 
 

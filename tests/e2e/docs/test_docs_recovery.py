@@ -9,7 +9,7 @@ import re
 import pytest
 
 from tests.cluster import Cluster, cni, real
-from tests.cluster.images import build_directory
+from tests.cluster.images import plugin_path
 from tests.cluster.kube import ApiError
 from tests.e2e.admission.webhook import DEFAULT, policies, wait_registered
 from tests.e2e.cli.plugin import why
@@ -19,7 +19,7 @@ from tests.kubeadm.node import run_shell
 
 
 def run(cluster, line):
-    return run_shell([], line, {**cluster.kubectl_env(), "PATH": f"{build_directory() / 'operator/cli'}:{os.environ['PATH']}"})
+    return run_shell([], line, {**cluster.kubectl_env(), "PATH": f"{plugin_path().parent}:{os.environ['PATH']}"})
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ import time
 
 from tests.cluster import Cluster, cni, netns, traffic, workloads
 from tests.cluster.client import Client
-from tests.cluster.images import build_directory
+from tests.cluster.images import plugin_path
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, set_node_checks, wait_installed
 from tests.support import evidence
 from tests.support.bgp.routers import ASN, Frr
@@ -232,7 +232,7 @@ class FailoverTestbed:
 
     def plugin(self, *command):
         """Returns the exit code and the output of `kubectl metallb COMMAND`, with each finding on one line."""
-        argv = [build_directory() / "operator/cli/kubectl-metallb", *command]
+        argv = [plugin_path(), *command]
         result = subprocess.run(argv, env=self.cluster.kubectl_env(), text=True, capture_output=True, timeout=90, check=False)
         return result.returncode, re.sub(r"\n +(?! |Fix:|Run:)", " ", result.stdout + result.stderr)
 

@@ -7,7 +7,7 @@ import pathlib
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import IMAGE_CONFIG, PROJECT, build_directory, built_image, helper_images, product_image
+from tests.cluster.images import IMAGE_CONFIG, PROJECT, build_directory, built_image, helper_images, host_image
 from tests.e2e.lab import SYSTEM, ingress_of
 from tests.support import sanitizers
 from tests.support.gossip.peers import build_mlpeer
@@ -19,7 +19,7 @@ def bare_cluster(other_images):
     """Returns a cluster with stand-ins for MetalLB's images, unless `other_images` replaces them."""
     old = {"/speaker": str(ROOT / "tests/e2e/install/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
     images = {
-        "metallb-c": {**product_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
+        "metallb-c": {**host_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
         "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
         "frr-k8s": {"files": {"/frr-k8s": str(ROOT / "tests/e2e/install/fake_frr_k8s.py")}, "entrypoint": ["/usr/bin/python3", "-I", "/frr-k8s"]},
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests.cluster.images import build_directory
+from tests.cluster.images import plugin_path
 from tests.e2e.install.bare import ROOT
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.helm import chart
@@ -27,7 +27,7 @@ def cluster_fixture(bare):
 
 def environment(cluster):
     """Returns the environment of a cluster administrator, with the CHART of the guides."""
-    path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
+    path = f"{chart.binary('helm').parent}:{plugin_path().parent}:{os.environ['PATH']}"
     return {**cluster.kubectl_env(), "PATH": path, "CHART": str(chart.CHART)}
 
 

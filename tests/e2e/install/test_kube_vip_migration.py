@@ -13,7 +13,7 @@ import re
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import PROJECT, build_directory, helper_images, product_image
+from tests.cluster.images import PROJECT, helper_images, plugin_path, product_image
 from tests.cluster.traffic import Load
 from tests.e2e.docs.steps import paste, step
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready
@@ -36,7 +36,7 @@ class Site(Lab):
         self.class_field = {"loadBalancerClass": lb_class} if lb_class else {}
         self.ranges = [cluster.plan.pool4(), cluster.plan.pool6()]
         self.holder = cluster.nodes[0]  # kube-vip's leader
-        path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
+        path = f"{chart.binary('helm').parent}:{plugin_path().parent}:{os.environ['PATH']}"
         self.env = {**cluster.kubectl_env(), "PATH": path, **({"CLASS": lb_class} if lb_class else {})}
 
     def run(self, code, node=None, **variables):

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from tests.cluster import Cluster, traffic
-from tests.cluster.images import find_program, helper_images, product_image
+from tests.cluster.images import find_program, helper_images, host_image
 from tests.cluster.markers import requires
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.failover.testbed import FailoverTestbed, connections, dropped, loads
@@ -168,7 +168,7 @@ class SkewTestbed(FailoverTestbed):
 @pytest.fixture
 def testbed(builds, method):
     old, new = (build() for build in builds)
-    images = {version.repository: product_image(version.programs) for version in (old, new)}
+    images = {version.repository: host_image(version.programs) for version in (old, new)}
     with Cluster(nodes=3, images={**images, **helper_images()}, faults=False, overlay=True) as cluster, contextlib.ExitStack() as stack:
         yield SkewTestbed(cluster, stack, method(cluster), old)
 

@@ -6,14 +6,14 @@ import subprocess
 
 import pytest
 
-from tests.cluster.images import PROGRAMS, product_image
+from tests.cluster.images import PROGRAMS, host_image
 
 pytestmark = pytest.mark.usefixtures("unsanitized")
 
 
 def test_programs_are_built_hardened():
     for name in PROGRAMS:
-        path = product_image()["files"][f"/{name}"]
+        path = host_image()["files"][f"/{name}"]
         read = lambda *args: subprocess.run(["readelf", *args, path], capture_output=True, text=True).stdout  # noqa: E731
         built_with = re.search(r"DW_AT_producer.*?: (GNU C.*)", read("--debug-dump=info"))[1]
         for flag in ("-fstack-protector-strong", "-fstack-clash-protection", "-ftrivial-auto-var-init=zero"):

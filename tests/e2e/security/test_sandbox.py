@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import PROGRAMS, helper_images, product_image
+from tests.cluster.images import PROGRAMS, helper_images, host_image
 from tests.cluster.procs import wait_until
 from tests.e2e.data_plane.dataplane import pings, set_data_plane
 from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
@@ -43,7 +43,7 @@ def has_exited(pid):
 
 
 def test_only_the_helper_links_libnftnl():
-    files = product_image()["files"]
+    files = host_image()["files"]
     needed = {name: subprocess.check_output(["readelf", "-d", files[f"/{name}"]], text=True) for name in PROGRAMS}
     assert [name for name in PROGRAMS if "libnftnl" in needed[name]] == ["metallb-helper"]
     assert not any(library in needed["metallb-helper"] for library in ("libcrypto", "libcurl", "libjson", "libwebsockets"))
@@ -51,7 +51,7 @@ def test_only_the_helper_links_libnftnl():
 
 @pytest.fixture(name="lab", scope="module")
 def _lab():
-    image = product_image()
+    image = host_image()
     image["files"]["/probe.so"] = str(probe_library())
     image["env"]["LD_PRELOAD"] = "/probe.so"
     with Cluster(nodes=2, faults=False, images={"metallb-c": image, **helper_images()}) as cluster:

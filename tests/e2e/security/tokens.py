@@ -4,6 +4,7 @@
 import http.client
 import itertools
 import json
+import pathlib
 import ssl
 import time
 from urllib.parse import urlencode
@@ -12,7 +13,7 @@ from tests.cluster.api import path_of
 from tests.cluster.kube import retry_delay
 from tests.e2e.lab import SYSTEM
 
-TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+TOKEN = "/run/secrets/kubernetes.io/serviceaccount/token"
 PATCH = "application/merge-patch+json"
 
 
@@ -20,12 +21,12 @@ class Token:
     """Probes what an attacker could do with a component's token. All writes are dry runs."""
 
     def __init__(self, cluster, pod_prefix=None, account=None):
-        """Reads the token of a pod, or requests one for a ServiceAccount if the image has no `cat`."""
+        """Reads the token of a pod, or requests one for a ServiceAccount."""
         if account:
             self.text = cluster.kubectl("-n", SYSTEM, "create", "token", account).strip()
         else:
             container = next(item for item in cluster.containers(SYSTEM, pod_prefix) if item["pid"])
-            self.text = cluster.run_inside(container, ["/usr/bin/cat", TOKEN]).stdout.strip()
+            self.text = pathlib.Path(f"/proc/{container['pid']}/root{TOKEN}").read_text().strip()
         assert self.text, pod_prefix
         self.cluster = cluster
         self.context = ssl.create_default_context(cafile=cluster.pki.path("ca.crt"))
