@@ -37,7 +37,7 @@ struct kube_lease_spec {
 	 * duration > renew > 1.2 * retry, with duration in whole seconds.
 	 */
 	usec_t duration, renew, retry;
-	bool watch; /* Watch the Lease to acquire it as soon as it is released. */
+	bool watch; /* Watch the Lease instead of polling it, and acquire it once it is released. */
 	void (*on_started)(void *user); /* leadership acquired */
 	void (*on_stopped)(void *user); /* leadership lost; the election continues */
 	void (*on_leader)(void *user, const char *identity); /* holder changed; may be NULL */

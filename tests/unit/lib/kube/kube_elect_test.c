@@ -125,6 +125,75 @@ static void test_second_waits_for_the_duration(void **state)
 	json_object_put(s.lease);
 }
 
+/* The leader renews every 2 s until `last`, and the watch is `lag` renewals late from `lags_from`.
+ */
+struct watch_case {
+	usec_t last, lags_from;
+	size_t lag;
+	bool releases; /* The leader releases the Lease after its last renewal. */
+};
+
+/* Returns when the standby takes over, and counts its requests while the leader renews. */
+static usec_t takeover_time(const struct watch_case *c, int *n_polls)
+{
+	struct kube_elect *leader = candidate("one"), *standby = candidate("two");
+	_cleanup_(json_putp) json_object *versions = json_new("[]");
+	struct server s = {0};
+	usec_t now;
+
+	*n_polls = 0;
+	for (now = 0; !kube_elect_is_leader(standby); now += SEC / 10) {
+		assert_true(now < c->last + 60 * SEC);
+		if (now <= c->last && settle(leader, &s, now) > 0)
+			json_append(versions, "%p", json_object_get(s.lease));
+		if (now == c->last + SEC / 10 && c->releases) {
+			kube_elect_release(leader, now);
+			settle(leader, &s, now);
+		}
+		size_t due = (size_t)(now / (2 * SEC)), lag = now < c->lags_from ? 0 : c->lag;
+
+		if (now % (2 * SEC) == 0 && due >= lag && due - lag < json_count(versions))
+			kube_elect_notify_held(standby, now, json_item(versions, due - lag));
+		int n = settle(standby, &s, now);
+
+		*n_polls += now <= c->last ? n : 0;
+	}
+	kube_elect_free(leader);
+	kube_elect_free(standby);
+	json_object_put(s.lease);
+	return now - SEC / 10;
+}
+
+static void test_standby_does_not_poll_a_watched_lease(void **state)
+{
+	int n_polls;
+	usec_t at = takeover_time(&(struct watch_case){60 * SEC, USEC_NEVER}, &n_polls);
+
+	(void)state;
+	assert_int_equal(n_polls, 0);
+	assert_in_range(at, 75 * SEC, 77 * SEC);
+}
+
+/* Polls are at most 2.4 s apart. One must see the last renewal, and another the expiry. */
+static void test_bad_watch_delays_no_takeover(void **state)
+{
+	static const size_t lags[] = {1, 5, 1000 /* The watch hangs. */};
+	const usec_t last = 60 * SEC, interval = 2400 * USEC_PER_MSEC;
+	int n_polls;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(lags); i++) {
+		for (usec_t from = last - 20 * SEC; from <= last + 2 * SEC; from += 2 * SEC) {
+			struct watch_case c = {last, from, lags[i]};
+
+			assert_in_range(takeover_time(&c, &n_polls), last + 15 * SEC,
+					last + 15 * SEC + 2 * interval);
+			c = (struct watch_case){last, from, 1000, .releases = true};
+			assert_in_range(takeover_time(&c, &n_polls), last, last + interval);
+		}
+	}
+}
+
 static void test_release_hands_over(void **state)
 {
 	struct server s = {0};
@@ -562,6 +631,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_first_candidate_creates_lease),
 		cmocka_unit_test(test_second_waits_for_the_duration),
+		cmocka_unit_test(test_standby_does_not_poll_a_watched_lease),
+		cmocka_unit_test(test_bad_watch_delays_no_takeover),
 		cmocka_unit_test(test_release_hands_over),
 		cmocka_unit_test(test_hint),
 		cmocka_unit_test(test_hint_during_get),
