@@ -72,8 +72,8 @@ static void test_request_outlives_its_strings(void **state)
 	const struct field fields[] = {
 		TEXT(method),        TEXT(url),          TEXT(content_type),   TEXT(accept),
 		TEXT(body),          VALUE(body_len),    VALUE(total_timeout), VALUE(urgent),
-		VALUE(low_priority), VALUE(large_reply), VALUE(batch_reads),   VALUE(on_data),
-		VALUE(on_head),      VALUE(on_done),     VALUE(user),
+		VALUE(low_priority), VALUE(large_reply), VALUE(http1),         VALUE(batch_reads),
+		VALUE(on_data),      VALUE(on_head),     VALUE(on_done),       VALUE(user),
 	};
 	_cleanup_(buf_fini) struct buf request = {0};
 	struct sockaddr_storage a;
