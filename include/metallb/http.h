@@ -68,11 +68,8 @@ struct http_request {
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* bypasses the queue (Lease renewals) */
 	bool low_priority;    /* yields to other requests; for Events */
-	/*
-	 * Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
-	 * never complete.
-	 */
-	bool large_reply;
+	bool large_reply;     /* uses the connection of the streams, so as not to delay others */
+	bool http1;           /* uses HTTP/1.1, and thus a connection of its own */
 	/*
 	 * Batch socket reads under high load (see lib/kube/client/read_batch.h). Requires on_data.
 	 */

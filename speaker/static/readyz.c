@@ -18,8 +18,7 @@ static void request_start(struct readyz *r, struct http *http,
 		.method = "GET",
 		.url = buf_str(&url),
 		.total_timeout = timeout,
-		/* HTTP/1.1, so that a stalled check does not affect the others */
-		.large_reply = true,
+		.http1 = true, /* so that a stalled check does not affect the others */
 		.on_done = done,
 		.user = r,
 	};

@@ -89,7 +89,7 @@ def api():
     server.close()
 
 
-@pytest.fixture(scope="session", autouse=True)
+@pytest.fixture(scope="session", autouse="KUBE_HTTP2" not in os.environ)
 def quiet(tmp_path_factory):
     """Yields (server, probe, start time) of a watch that stays idle during all other tests."""
     server = FakeApi()
@@ -116,6 +116,8 @@ def probe(kubeconfig):
     started = []
 
     def start(server, *args, cluster="", user="", **variables):
+        if "KUBE_HTTP2" in os.environ:
+            cluster = "insecure-skip-tls-verify: true"
         process = Probe(kubeconfig(server, cluster, user), *args, variables=variables)
         started.append(process)
         return process

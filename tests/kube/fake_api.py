@@ -3,13 +3,18 @@
 
 `objects` holds the objects. `script` is a list of Steps: the first one that matches a request handles it and is
 removed.
+
+With KUBE_HTTP2=1, the server is behind nghttpx, which terminates TLS and HTTP/2.
 """
 import contextlib
 import http.server
 import json
+import os
+import pathlib
 import socket
 import ssl
 import subprocess
+import tempfile
 import threading
 import time
 import urllib.parse
@@ -92,8 +97,39 @@ class QuietServer(http.server.ThreadingHTTPServer):
         pass  # broken connections are expected
 
 
+class Frontend:
+    """nghttpx on `port`, or on any port for 0, in front of an HTTP/1.1 server. `options` are further arguments."""
+
+    def __init__(self, backend_port, port=0, options=()):
+        self._directory = tempfile.TemporaryDirectory()
+        directory = pathlib.Path(self._directory.name)
+        make_pki(directory)
+        with socket.create_server(("127.0.0.1", port)) as free:
+            self.port = free.getsockname()[1]
+        self.url = f"https://127.0.0.1:{self.port}"
+        self._process = subprocess.Popen(
+            ["setpriv", "--pdeathsig=KILL", "nghttpx", "--conf=/dev/null", "--single-process", "--no-ocsp", "--log-level=ERROR", f"--frontend=127.0.0.1,{self.port}",
+             f"--backend=127.0.0.1,{backend_port}", "--backend-connections-per-host=1000", "--backend-read-timeout=1h", "--frontend-http2-read-timeout=1h",
+             *options, directory / "ca-server.key", directory / "ca-server.crt"])
+        while not self._sockets("listening"):
+            assert self._process.poll() is None, "nghttpx has exited"
+            time.sleep(0.01)
+
+    def _sockets(self, state):
+        return subprocess.run(["ss", "-Htn", "state", state, f"sport = :{self.port}"], capture_output=True, text=True, check=True).stdout.count("\n")
+
+    def count_connections(self):
+        return self._sockets("established")
+
+    def close(self):
+        self._process.kill()
+        self._process.wait()
+        self._directory.cleanup()
+
+
 class FakeApi:
-    def __init__(self, pki=None, port=0, version=100):
+    def __init__(self, pki=None, port=0, version=100, frontend_options=()):
+        has_frontend = "KUBE_HTTP2" in os.environ
         self.objects = {}
         self.version = version
         self.script = []
@@ -102,10 +138,13 @@ class FakeApi:
         self.closing = False
         self.changed = threading.Condition()
         self.log = []  # watch events: (version, type, object)
-        self.server = QuietServer(("127.0.0.1", port), Request)
+        self.server = QuietServer(("127.0.0.1", 0 if has_frontend else port), Request)
         self.server.api = self
         self.port = self.server.server_address[1]
         self.url = f"http://127.0.0.1:{self.port}"
+        self.frontend = Frontend(self.port, port, frontend_options) if has_frontend else None
+        if self.frontend:
+            self.port, self.url = self.frontend.port, self.frontend.url
         if pki:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(f"{pki}-server.crt", f"{pki}-server.key")
@@ -115,6 +154,8 @@ class FakeApi:
         self.thread.start()
 
     def close(self):
+        if self.frontend:
+            self.frontend.close()
         with self.changed:
             self.closing = True
             self.changed.notify_all()

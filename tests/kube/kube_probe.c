@@ -24,6 +24,8 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 
+#define WATCHES_MAX 32
+
 static const struct kube_resource *const resources[] = {
 	&kube_namespaces, &kube_nodes,          &kube_pods,           &kube_services,
 	&kube_configmaps, &kube_endpointslices, &kube_ipaddresspools, &kube_leases,
@@ -88,7 +90,7 @@ static bool informer_start(const char *plural, struct kube_informer **informer)
 
 static int watch(char **plurals, size_t n)
 {
-	static struct kube_informer *informers[ARRAY_SIZE(resources)];
+	static struct kube_informer *informers[WATCHES_MAX];
 
 	for (size_t i = 0; i < n; i++)
 		if (i == ARRAY_SIZE(informers) || !informer_start(plurals[i], &informers[i]))

@@ -2,6 +2,7 @@
 """List and watch under API server faults: cached objects are preserved, and the watch recovers."""
 import pathlib
 import threading
+import threading
 import time
 
 from fake_api import FakeApi, Step, status
@@ -110,10 +111,13 @@ def test_cut_in_the_middle_of_an_object(api, probe):
         request.begin_stream()
         request.event("ADDED", {"metadata": {"namespace": "ns", "name": "whole", "resourceVersion": "150"}})
         request.chunk(b'{"type": "ADDED", "object": {"metadata": {"namespace": "ns", "name": "ha')
+        received.wait(10)  # With HTTP/2, the reset of a stream discards the data that is still buffered.
         request.cut()
+    received = threading.Event()
     api.script.append(Step(act, watch=True))
     p = start(api, probe, "a")
     p.wait("add ns/whole")
+    received.set()
     api.version = 150
     api.put("after")
     p.wait("add ns/after")

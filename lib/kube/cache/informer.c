@@ -158,8 +158,10 @@ static void flush(struct kube_informer *i)
 			start(i, path);
 		else if (action == KUBE_WATCH_PROBE)
 			send_probe(i, path);
-		else
+		else if (kube_watch_state(i->watch) == KUBE_WATCH_WAIT) /* The request hung. */
 			i->call = http_abandon(i->call);
+		else
+			i->call = http_cancel(i->call);
 	}
 	timer_set(i);
 }

@@ -2,9 +2,10 @@
 /*
  * HTTP client on libcurl's multi interface, with libev watching its sockets and timers.
  *
- * There are two connection pools (multi handles). Ordinary requests share an HTTP/2 connection.
- * Each stream or list uses its own HTTP/1.1 connection, because a multiplexed stream can starve:
- * libcurl 7.88 buffers data read for another transfer until the socket is readable again. When a
+ * There are two connection pools (multi handles), each with one HTTP/2 connection: one for ordinary
+ * requests, and one for streams and large replies, which thus cannot delay a write or a Lease
+ * renewal. Before libcurl 8.14, each stream or large reply has its own HTTP/1.1 connection instead,
+ * because older versions can leave data for one transfer unread while they serve another. When a
  * connection hangs or a certificate file changes, the pools are drained and new requests use new
  * pools.
  *
@@ -54,10 +55,20 @@ static const struct liveness fail_fast = {2, 1, HTTP_FAIL_FAST_TIMEOUT / USEC_PE
 #define SPARE_HANDLES      4 /* idle libcurl handles kept for reuse; 37 kB each */
 /*
  * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
- * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
+ * its size. HTTP/1.1 transfers never share handles, so their buffer can be smaller.
  */
-#define RECV_BUFFER   (16 << 10)
-#define STREAM_BUFFER (4 << 10)
+#define HTTP2_BUFFER (16 << 10)
+#define HTTP1_BUFFER (4 << 10)
+/* The oldest libcurl that passes tests/kube/test_shared_connection.py with streams on one
+ * connection. */
+#define CURL_MULTIPLEXES_STREAMS 0x080e00
+/*
+ * How long streams wait for the connection that another stream is opening, before the next one
+ * tries another connection, and thus possibly another server. CURLOPT_PIPEWAIT cannot do this: if
+ * the server lacks HTTP/2, libcurl 8.14 waits until the first transfer ends, which a watch does
+ * not.
+ */
+#define OPENING_WAIT_S 2.
 
 enum pool_kind { POOL_REQUESTS, POOL_STREAMS, POOL_KINDS };
 
@@ -67,7 +78,9 @@ struct pool {
 	enum pool_kind kind;
 	CURLM *multi;
 	ev_timer timer;
+	ev_timer opening; /* While it runs, new calls stay queued. */
 	size_t n_calls;
+	size_t n_connected; /* the calls that have a connection */
 };
 
 struct sock {
@@ -94,7 +107,8 @@ struct http_call {
 	int64_t date; /* Date header in Unix seconds; 0 when absent */
 	int status;
 	enum call_state call_state;
-	bool canceled; /* canceled from a callback; run_deferred() frees the call */
+	bool connected; /* The TLS handshake is complete, or an existing connection is used. */
+	bool canceled;  /* canceled from a callback; run_deferred() frees the call */
 };
 
 struct http {
@@ -112,9 +126,17 @@ struct http {
 	const struct liveness *liveness;
 	struct http_access access;
 	bool has_canceled;
+	bool shares_streams; /* POOL_STREAMS uses HTTP/2. */
 };
 
 static void run_deferred(struct http *h);
+
+static void on_work(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	(void)loop;
+	(void)revents;
+	run_deferred(t->data);
+}
 
 static struct http_call *call_of(CURL *easy)
 {
@@ -125,6 +147,11 @@ static struct http_call *call_of(CURL *easy)
 }
 
 /* ---- pools, sockets and timers ---- */
+
+static bool is_shared(const struct pool *p)
+{
+	return p->kind == POOL_STREAMS && p->http->shares_streams;
+}
 
 static void sock_batch(struct sock *s)
 {
@@ -222,7 +249,7 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int message, void *user,
 	/* May be NULL: newer libcurl versions close connections with an internal handle. */
 	const struct http_call *c = call_of(easy);
 
-	s->batch_reads = message == CURL_POLL_IN && c && c->req.batch_reads;
+	s->batch_reads = message == CURL_POLL_IN && c && (c->req.batch_reads || is_shared(p));
 	ev_io_init(&s->io, on_socket, fd,
 		   (message & CURL_POLL_IN ? EV_READ : 0) |
 			   (message & CURL_POLL_OUT ? EV_WRITE : 0));
@@ -255,12 +282,13 @@ static void pool_new(struct http *h, enum pool_kind kind)
 		abort();
 	ev_timer_init(&p->timer, on_timer, 0., 0.);
 	p->timer.data = p;
+	ev_timer_init(&p->opening, on_work, 0., 0.);
+	p->opening.data = h;
 	curl_multi_setopt(p->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
 	curl_multi_setopt(p->multi, CURLMOPT_SOCKETDATA, p);
 	curl_multi_setopt(p->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
 	curl_multi_setopt(p->multi, CURLMOPT_TIMERDATA, p);
-	curl_multi_setopt(p->multi, CURLMOPT_PIPELINING,
-			  kind == POOL_STREAMS ? CURLPIPE_NOTHING : CURLPIPE_MULTIPLEX);
+	curl_multi_setopt(p->multi, CURLMOPT_PIPELINING, CURLPIPE_MULTIPLEX);
 	curl_multi_setopt(p->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_CACHED);
 	list_add_head(&h->pools, &p->in_http);
 	h->current[kind] = p;
@@ -271,6 +299,7 @@ static void pool_free(struct pool *p)
 	list_del(&p->in_http);
 	curl_multi_cleanup(p->multi);
 	ev_timer_stop(p->http->loop, &p->timer);
+	ev_timer_stop(p->http->loop, &p->opening);
 	free(p);
 }
 
@@ -384,9 +413,25 @@ static int on_new_socket(void *user, curl_socket_t fd, curlsocktype purpose)
 	return CURL_SOCKOPT_OK;
 }
 
+/* libcurl calls this before it sends the request. The queued streams can now use the connection. */
+static int on_connected(void *user, char *remote_ip, char *local_ip, int remote_port,
+			int local_port)
+{
+	struct http_call *c = user;
+
+	(void)remote_ip;
+	(void)local_ip;
+	(void)remote_port;
+	(void)local_port;
+	c->pool->n_connected += !c->connected;
+	c->connected = true;
+	ev_timer_stop(c->http->loop, &c->pool->opening);
+	return CURL_PREREQFUNC_OK;
+}
+
 static enum pool_kind kind_of(const struct http_call *c)
 {
-	return c->req.on_data || c->req.large_reply ? POOL_STREAMS : POOL_REQUESTS;
+	return c->req.on_data || c->req.large_reply || c->req.http1 ? POOL_STREAMS : POOL_REQUESTS;
 }
 
 static void set_transport(struct http_call *c)
@@ -401,13 +446,16 @@ static void set_transport(struct http_call *c)
 	 */
 	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-	bool multiplexed = kind_of(c) == POOL_REQUESTS;
+	bool is_request = kind_of(c) == POOL_REQUESTS;
+	bool multiplexed = is_request || (h->shares_streams && !c->req.http1);
 
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION,
 			 (long)(multiplexed ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
 	/* Wait for ALPN to show whether multiplexing is possible. Multiplexing needs TLS. */
 	curl_easy_setopt(easy, CURLOPT_PIPEWAIT,
-			 multiplexed && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
+			 is_request && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
+	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+	curl_easy_setopt(easy, CURLOPT_PREREQDATA, c);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
 			 (long)(HTTP_CONNECT_TIMEOUT / USEC_PER_MSEC));
@@ -417,7 +465,7 @@ static void set_transport(struct http_call *c)
 	curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
 	curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, c->http);
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
-			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
+			 multiplexed ? (long)HTTP2_BUFFER : (long)HTTP1_BUFFER);
 	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
 }
 
@@ -475,6 +523,9 @@ static void call_detach(struct http_call *c)
 	if (c->pool) {
 		curl_multi_remove_handle(c->pool->multi, c->easy);
 		c->pool->n_calls--;
+		c->pool->n_connected -= c->connected;
+		if (!c->connected)
+			ev_timer_stop(c->http->loop, &c->pool->opening);
 		if (!c->req.on_data)
 			c->http->n_in_flight--;
 		c->pool = NULL;
@@ -541,6 +592,10 @@ static void call_launch(struct http_call *c)
 	}
 	c->pool = p;
 	p->n_calls++;
+	if (is_shared(p) && !c->req.http1 && p->n_connected == 0) {
+		ev_timer_set(&p->opening, OPENING_WAIT_S, 0.);
+		ev_timer_start(h->loop, &p->opening);
+	}
 	if (!c->req.on_data)
 		h->n_in_flight++;
 	call_move(c, CALL_STARTED);
@@ -564,10 +619,26 @@ static void launch_queued(struct http *h)
 
 		if (h->n_in_flight >= HTTP_IN_FLIGHT_MAX && !bypasses_queue(c))
 			return;
-		call_launch(c);
+		if (!ev_is_active(&h->current[kind_of(c)]->opening))
+			call_launch(c);
 	}
 	while (h->n_in_flight < HTTP_LOW_PRIORITY_MAX && !list_is_empty(&h->low_priority))
 		call_launch(container_of(h->low_priority.next, struct http_call, in_http));
+}
+
+/* Fails the calls that wait for a connection which could not be opened. */
+static void fail_waiting(struct http *h, const char *error)
+{
+	struct list *pos, *tmp;
+
+	list_for_each_safe (pos, tmp, &h->queued) {
+		struct http_call *c = container_of(pos, struct http_call, in_http);
+
+		if (kind_of(c) != POOL_STREAMS)
+			continue;
+		snprintf(c->error, sizeof(c->error), "%s", error);
+		call_fail(c, c->error);
+	}
 }
 
 /* Moves completed transfers to the done list. */
@@ -580,14 +651,16 @@ static void reap(struct http *h, struct pool *p)
 		CURLcode result = m->data.result;
 		struct http_call *c = call_of(m->easy_handle);
 
-		if (result == CURLE_OPERATION_TIMEDOUT && pool_is_current(p))
-			pools_renew(h);
 		if (result != CURLE_OK && !c->abort_reason) {
 			if (!c->error[0])
 				snprintf(c->error, sizeof(c->error), "%s",
 					 curl_easy_strerror(result));
 			c->abort_reason = c->error;
+			if (is_shared(p) && pool_is_current(p) && p->n_connected == 0)
+				fail_waiting(h, c->error);
 		}
+		if (result == CURLE_OPERATION_TIMEDOUT && pool_is_current(p))
+			pools_renew(h);
 		if (result == CURLE_OK && c->status == 401)
 			h->access.token_rejected = true;
 		call_detach(c);
@@ -646,13 +719,6 @@ static void run_deferred(struct http *h)
 	pools_sweep(h);
 }
 
-static void on_work(struct ev_loop *loop, ev_timer *t, int revents)
-{
-	(void)loop;
-	(void)revents;
-	run_deferred(t->data);
-}
-
 struct http_call *http_start(struct http *h, const struct http_request *request)
 {
 	struct http_call *c = xcalloc(1, sizeof(*c));
@@ -706,6 +772,8 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 	h = xcalloc(1, sizeof(*h));
 	h->loop = loop;
 	h->liveness = &patient;
+	h->shares_streams =
+		curl_version_info(CURLVERSION_NOW)->version_num >= CURL_MULTIPLEXES_STREAMS;
 	list_init(&h->pools);
 	list_init(&h->queued);
 	list_init(&h->low_priority);

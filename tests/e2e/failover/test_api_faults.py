@@ -129,7 +129,7 @@ def test_blackholed_connections(lab):
     finally:
         node.ns.run(["nft", "delete", "table", "ip", "dead"])
     start = time.monotonic()
-    lab.wait(lambda: len(node.ns.run(list_connections).stdout.splitlines()) > 10, 15, "the speaker's watches again")
+    lab.wait(lambda: node.ns.run(list_connections).stdout, 15, "a new connection")
 
 
 def test_api_server_restart(lab):
