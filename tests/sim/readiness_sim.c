@@ -135,7 +135,7 @@ static void pod_write(struct sim *s, size_t i, size_t pod, bool marked)
 			 "'spec':{'nodeName':%s}, 'status':{'podIPs':[{'ip':%s}], "
 			 "'conditions':[{'type':'Ready', 'status':%s, 'reason'?:%s}]}}",
 			 ip, version, name_of(s, i), ip, marked ? "False" : "True",
-			 marked ? POD_REASON_NODE_DOWN : NULL));
+			 marked ? POD_REASON_NODE_DOWN : ""));
 	if (s->slices_due == USEC_NEVER)
 		s->slices_due = s->mesh->now + s->slice_delay;
 }
