@@ -124,9 +124,14 @@ static bool may_write(const struct registration *r, const struct registration_in
 
 /* ---- ValidatingWebhookConfiguration ---- */
 
-static struct kube_ref owner_of(const struct webhook_options *o)
+/*
+ * The object must outlive neither the installation nor its namespace, but an object with two owners
+ * lives as long as either does. Helm deletes the object itself, so the Namespace owns it. Argo CD
+ * deletes no object that has an owner, so the installation's ClusterRole does.
+ */
+static struct kube_ref owner_of(const struct registration *r, const struct webhook_options *o)
 {
-	if (*o->owner)
+	if (*o->owner && !r->is_helm_release)
 		return (struct kube_ref){&kube_clusterroles, NULL, o->owner, NULL};
 	return (struct kube_ref){&kube_namespaces, NULL, o->ns, NULL};
 }
@@ -134,11 +139,12 @@ static struct kube_ref owner_of(const struct webhook_options *o)
 static struct webhook_target target(const struct registration *r,
 				    const struct registration_input *in)
 {
-	struct kube_ref owner = owner_of(in->options);
+	struct kube_ref owner = owner_of(r, in->options);
 
 	return (struct webhook_target){
 		.ns = in->options->ns,
-		.owner_version = *in->options->owner ? "rbac.authorization.k8s.io/v1" : "v1",
+		.owner_version =
+			owner.resource == &kube_namespaces ? "v1" : "rbac.authorization.k8s.io/v1",
 		.owner_kind = owner.resource->kind,
 		.owner_name = owner.name,
 		.owner_uid = r->owner_uid,
@@ -171,7 +177,7 @@ static void fetch(struct registration *r, struct write_request *request,
 static void fetch_owner(struct registration *r, const struct registration_input *in,
 			struct write_request *request)
 {
-	struct kube_ref owner = owner_of(in->options);
+	struct kube_ref owner = owner_of(r, in->options);
 
 	if (in->now < r->owner_poll_at)
 		return;
@@ -309,6 +315,11 @@ void registration_fetched(struct registration *r, const struct kube_result *resu
 	if (r->last_fetched == &kube_deployments) {
 		r->deployment_fetched = true;
 		r->uninstalling = is_uninstalling(result);
+	} else if (r->last_fetched == &kube_clusterroles &&
+		   kube_json_get(json_at(result->body, "metadata", "annotations"),
+				 "meta.helm.sh/release-name")) {
+		r->is_helm_release = true;
+		r->owner_poll_at = 0;
 	} else if (result->ok && !*kube_meta_str(result->body, "deletionTimestamp")) {
 		replace(&r->owner_uid, kube_meta_str(result->body, "uid"));
 	}

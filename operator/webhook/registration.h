@@ -34,6 +34,7 @@ struct registration_input {
 /* The progress of the registration. A zeroed struct is the initial state. */
 struct registration {
 	char *owner_uid;             /* NULL until the owner has been fetched */
+	bool is_helm_release;        /* Helm has created the ClusterRole options->owner. */
 	bool conditions_unsupported; /* The API server drops matchConditions. */
 	/*
 	 * `unregistering` removes the webhooks and disables conversion in the BGPPeer CRD.

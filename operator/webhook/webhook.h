@@ -36,7 +36,7 @@ struct webhook_options {
 	bool conversion;
 	/* The installer creates the ValidatingWebhookConfiguration, and fails if it exists. */
 	bool await_configuration;
-	/* The ClusterRole that owns the ValidatingWebhookConfiguration, or "" for the Namespace. */
+	/* The ClusterRole with which the installation's objects are deleted, or "". */
 	const char *owner;
 	uint16_t port;
 	const struct serve_tls *tls;

@@ -57,7 +57,7 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # This ClusterRole owns the ValidatingWebhookConfiguration, the Lease and the operator's Secrets.
+  # This ClusterRole owns the Lease, the operator's Secrets and, without Helm, the ValidatingWebhookConfiguration.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterroles]
     resourceNames: ["{{ $full }}:controller"]

@@ -388,6 +388,20 @@ static void test_restored_only_while_the_owner_exists(void **state)
 	assert_owner(f, "ClusterRole", "second");
 }
 
+/* Otherwise, deleting the namespace leaves webhooks that block the next installation. */
+static void test_namespace_is_the_owner_in_a_helm_release(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.owner = "lb:controller";
+	f->cluster_role =
+		"{'metadata':{'uid':'role','annotations':{'meta.helm.sh/release-name':'lb'}}}";
+	f->namespace = "{'metadata':{'uid':'namespace'}}";
+	run_after(f, 0);
+	establish(f);
+	assert_owner(f, "Namespace", "namespace");
+}
+
 static void test_match_conditions(void **state)
 {
 	struct fixture *f = *state;
@@ -590,6 +604,7 @@ int main(void)
 		TEST(test_installer_creates_the_configuration),
 		TEST(test_installer_never_creates_the_configuration),
 		TEST(test_restored_only_while_the_owner_exists),
+		TEST(test_namespace_is_the_owner_in_a_helm_release),
 		TEST(test_match_conditions),
 		TEST(test_api_server_without_match_conditions),
 		TEST(test_conversion_disabled),
