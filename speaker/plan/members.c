@@ -181,7 +181,7 @@ void members_set_pods(struct members *m, const struct cache *cache, usec_t now)
 			if (ip_parse(pod->pod_ip, &ips->items[ips->n]))
 				ips->n++;
 		}
-		if (!ip_parse(pod->pod_ip, &ip) || ip_eq(&ip, &m->own_ip) ||
+		if (!ip_parse(pod->pod_ip, &ip) ||
 		    strcmp(pod->node_name, health_self(m->health)->name) == 0)
 			continue;
 		struct speaker_pod *known = table_ensure(&m->pods, pod->node_name, sizeof(*known));

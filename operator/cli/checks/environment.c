@@ -500,12 +500,40 @@ static void report_off_link(struct checker *ck)
 	}
 }
 
+/* Speakers with the same IP can exchange neither gossip nor UDP heartbeats. */
+static void report_shared_ips(struct checker *ck, json_object *nodes)
+{
+	_cleanup_(table_fini) struct table first = {0};
+
+	json_for_each (nodes, node) {
+		const char *name = kube_meta_str(node, "name");
+		const char *ip = kube_json_str(
+			json_find(json_at(node, "status", "addresses"), "type", "InternalIP"),
+			"address");
+		json_object *other = table_find(&first, ip);
+
+		/* A replacement can have the IP of a Node that has not been deleted yet. */
+		if (!*ip || !json_true_condition(node, "Ready"))
+			continue;
+		if (other)
+			check_report_on(
+				ck, ABOUT(.node = name, .label = name), BAD,
+				"give each kubelet a unique --node-ip",
+				"the node IP of %s, %s, is also that of {}, so their speakers "
+				"cannot reach each other over IP",
+				kube_meta_str(other, "name"), ip);
+		else
+			table_set(&first, ip, node);
+	}
+}
+
 void check_node_addresses(struct checker *ck)
 {
 	json_object *nodes = ck->f->results[FACT_NODES].value;
 
 	json_for_each (nodes, node)
 		report_overlaps(ck, node);
+	report_shared_ips(ck, nodes);
 	check_pass(ck, "no pool overlaps a node's IPs or pod CIDRs (nodes: %zu)",
 		   json_count(nodes));
 	report_off_link(ck);
