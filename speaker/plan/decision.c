@@ -76,12 +76,28 @@ struct applied_decision *applied_decision_new(const struct announce_decision *d)
 	return applied;
 }
 
+bool applied_decision_replies_l2(const struct applied_decision *applied)
+{
+	for (size_t i = 0; applied && i < applied->d.l2.n_ips; i++)
+		if (applied->d.l2.ips[i].proxied)
+			return true;
+	return applied_decision_announces_l2(applied);
+}
+
+void applied_decision_clear_conflicts(struct applied_decision *applied)
+{
+	if (applied->conflicting_owners)
+		table_fini(applied->conflicting_owners);
+	free(applied->conflicting_owners);
+	applied->conflicting_owners = NULL;
+}
+
 struct applied_decision *applied_decision_free(struct applied_decision *applied)
 {
 	if (!applied)
 		return NULL;
 	arena_free(applied->arena);
-	free(applied->conflicting_owner);
+	applied_decision_clear_conflicts(applied);
 	free(applied->pending_event);
 	free(applied);
 	return NULL;

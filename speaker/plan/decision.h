@@ -12,10 +12,10 @@ struct applied_decision {
 	struct arena *arena;
 	struct announce_decision d; /* without pools or other pointers into the configuration */
 	/*
-	 * Another node whose ServiceL2Status claims the Service while this node announces it, or
-	 * NULL.
+	 * The other nodes whose ServiceL2Statuses claim the Service while this node replies for it:
+	 * name -> bool, whether the node's speaker has been Ready since. NULL if there are none.
 	 */
-	char *conflicting_owner;
+	struct table *conflicting_owners;
 	/* For the nodeAssigned Event due at `event_at`: the node that yielded or "". Else NULL. */
 	char *pending_event;
 	usec_t event_at;
@@ -30,6 +30,11 @@ static inline bool applied_decision_announces_l2(const struct applied_decision *
 {
 	return applied && applied->d.l2.reason == ANNOUNCE_YES;
 }
+
+/* Like applied_decision_announces_l2(), but also true for a proxy. */
+bool applied_decision_replies_l2(const struct applied_decision *applied);
+/* Frees applied->conflicting_owners and sets it to NULL. */
+void applied_decision_clear_conflicts(struct applied_decision *applied);
 
 /* Reports whether this node advertises the Service over BGP. `applied` may be NULL. */
 static inline bool applied_decision_announces_bgp(const struct applied_decision *applied)

@@ -343,30 +343,39 @@ static void invalid_ip_log(const struct services *s, const char *key,
 /*
  * Another node's ServiceL2Status for a Service that this node announces indicates a split brain,
  * caused by a stalled process or a partition. Record that node, so that nodeAssigned is emitted
- * again when it yields and the last Event names the actual owner.
+ * again when all such nodes have yielded, and the last Event names the actual owner.
  */
 void services_l2_status_added(struct services *s, const char *key, const char *node)
 {
 	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (!applied_decision_announces_l2(applied) || strcmp(node, s->ctx->opt->node_name) == 0)
+	if (!applied_decision_replies_l2(applied) || strcmp(node, s->ctx->opt->node_name) == 0)
 		return;
 	for (size_t i = 0; i < applied->d.l2.n_ips; i++)
 		if (applied->d.l2.ips[i].winner && strcmp(applied->d.l2.ips[i].winner, node) == 0)
 			return; /* The node owns another VIP of the Service. */
-	free(applied->conflicting_owner);
-	applied->conflicting_owner = xstrdup(node);
+	if (!applied->conflicting_owners)
+		applied->conflicting_owners = xcalloc(1, sizeof(struct table));
+	table_ensure(applied->conflicting_owners, node, sizeof(bool));
+	/* The split brain continues: a third owner has merely deleted this node's object. */
+	if (applied->pending_event && *applied->pending_event) {
+		free(applied->pending_event);
+		applied->pending_event = NULL;
+	}
 }
 
 void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now)
 {
 	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (!applied || !applied->conflicting_owner ||
-	    strcmp(applied->conflicting_owner, node) != 0)
+	if (!applied || !applied->conflicting_owners)
 		return;
-	free(applied->conflicting_owner);
-	applied->conflicting_owner = NULL;
+	table_del(applied->conflicting_owners, node);
+	if (table_count(applied->conflicting_owners) > 0)
+		return;
+	applied_decision_clear_conflicts(applied);
+	if (!applied_decision_announces_l2(applied))
+		return;
 	/* A pending Event is postponed, so that it follows the other node's own delayed Event. */
 	if (applied->pending_event)
 		applied->event_at = now + ASSIGNED_EVENT_DELAY;
@@ -403,11 +412,12 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 		bgp_apply(s, key, old, d);
 	struct applied_decision *new = applied_decision_new(d);
 
-	if (applied && applied_decision_announces_l2(new)) {
-		new->conflicting_owner = applied->conflicting_owner;
-		applied->conflicting_owner = NULL;
-		pending_event_move(new, applied);
+	if (applied && applied_decision_replies_l2(new)) {
+		new->conflicting_owners = applied->conflicting_owners;
+		applied->conflicting_owners = NULL;
 	}
+	if (applied && applied_decision_announces_l2(new))
+		pending_event_move(new, applied);
 	table_set(&s->ctx->decisions, key, new);
 	applied_decision_free(applied);
 	statuses_enqueue(s->ctx->statuses, key);

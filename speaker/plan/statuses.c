@@ -208,22 +208,35 @@ static json_object *status_json(const struct desired_status *want,
 	return o;
 }
 
+/* Returns the node's speaker pod, preferably a Ready one, or NULL. */
+static const struct pod *speaker_of(const struct statuses *st, const char *node)
+{
+	const struct kube_store *pods = cache_store(st->ctx->cache, API_POD);
+	const struct pod *pod, *found = NULL;
+
+	for (size_t pos = 0; (pod = kube_store_next(pods, &pos, NULL));)
+		if (strcmp(pod->node_name, node) == 0 && (!found || pod->ready))
+			found = pod;
+	return found;
+}
+
 /*
- * Reports whether the object belongs to a conflicting owner with a Ready pod. In a split brain both
- * objects are accurate, and the two nodes would otherwise delete each other's object forever.
+ * Reports whether the object belongs to a conflicting owner whose speaker has not become unready
+ * since it created the object. In a split brain all objects are accurate, and the nodes would
+ * otherwise delete each other's forever.
  */
 static bool is_conflicting_owner(const struct statuses *st, const struct applied_decision *applied,
 				 const struct service_status *s)
 {
-	const struct kube_store *pods = cache_store(st->ctx->cache, API_POD);
-	const struct pod *pod;
+	const char *node = statuses_node_of(&s->obj);
+	bool *was_ready =
+		applied->conflicting_owners ? table_find(applied->conflicting_owners, node) : NULL;
+	const struct pod *pod = was_ready ? speaker_of(st, node) : NULL;
 
-	if (!applied || !applied->conflicting_owner || !belongs_to(s, applied->conflicting_owner))
+	if (!pod)
 		return false;
-	for (size_t pos = 0; (pod = kube_store_next(pods, &pos, NULL));)
-		if (pod->ready && strcmp(pod->node_name, applied->conflicting_owner) == 0)
-			return true;
-	return false;
+	*was_ready |= pod->ready;
+	return pod->ready || !*was_ready;
 }
 
 /* Returns a duplicate or obsolete object to delete, or NULL. Sets *found to the object to keep. */
@@ -291,7 +304,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->ctx->sessions))
 		return; /* The key is enqueued again when the drain is complete. */
 	extra = obsolete_find(st, &target, &want, &found);
-	if (applied && applied->conflicting_owner && target.proto->is_layer2)
+	if (applied && applied->conflicting_owners && target.proto->is_layer2)
 		step->requeue_at = now + CONFLICT_RECHECK_INTERVAL;
 	step->ref =
 		(struct kube_ref){cache_resource(target.proto->kind), st->ctx->opt->ns, NULL, NULL};

@@ -939,6 +939,40 @@ static void test_duplicate_owner(void **ctx)
 	lab_free(lab);
 }
 
+/* Each owner spares all others, even one whose speaker is unready but evidently runs. */
+static void test_three_owners(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_POD,
+	    "{'metadata':{'namespace':'" NS "','name':'speaker-2'},'spec':{'nodeName':'node2'},"
+	    "'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+	put(lab, API_POD,
+	    "{'metadata':{'namespace':'" NS "','name':'speaker-3'},'spec':{'nodeName':'node3'}}");
+	put(lab, API_SERVICEL2STATUS,
+	    STATUS("l2-1", "node1",
+		   ",'status':{'node':'node1','serviceName':'web','serviceNamespace':'d'}"));
+	run(lab, S);
+	buf_clear(&lab->events);
+	put(lab, API_SERVICEL2STATUS, STATUS("l2-2", "node2", ""));
+	put(lab, API_SERVICEL2STATUS, STATUS("l2-3", "node3", ""));
+	assert_false(next_step(lab, WRITER_DELETE, ""));
+
+	/* The split brain is not resolved while one owner remains, or comes back at once. */
+	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-3");
+	run(lab, S);
+	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-2");
+	run(lab, 200 * MS);
+	put(lab, API_SERVICEL2STATUS, STATUS("l2-4", "node2", ""));
+	run(lab, S);
+	assert_string_equal(buf_str(&lab->events), "");
+	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-4");
+	run(lab, S);
+	expect_event(lab, "nodeAssigned d/web");
+	lab_free(lab);
+}
+
 /* Only the Node labels that advertisements select on are watched. */
 static void test_label_keys(void **ctx)
 {
@@ -1231,6 +1265,7 @@ int main(void)
 		cmocka_unit_test(test_waiting_speaker_does_not_poll),
 		cmocka_unit_test(test_status_awaits_the_own_pod),
 		cmocka_unit_test(test_duplicate_owner),
+		cmocka_unit_test(test_three_owners),
 		cmocka_unit_test(test_label_keys),
 	};
 
