@@ -148,7 +148,7 @@ static void takeover_update(struct speaker *s)
 	frrk8s_take_over(s->frrk8s);
 }
 
-/* Reports configuration, frr-k8s, port and data plane errors in the ConfigurationState. */
+/* Reports configuration, frr-k8s, socket and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
 	_cleanup_(json_putp) json_object *errors = json_new("[]");
@@ -170,6 +170,10 @@ static void state_write(struct speaker *s)
 				       "cannot write the FRRConfiguration: %s", unwritten);
 	if (s->port_errors.len)
 		config_state_add_error(errors, "", "", "%s", buf_str(&s->port_errors));
+	if (s->l2 && *l2_io_error(s->l2))
+		config_state_add_error(errors, CONFIG_STATE_LAYER2,
+				       plan_context(s->plan)->opt->node_name, "%s",
+				       l2_io_error(s->l2));
 	if (config_state_set(s->state, errors, unavailable, clock_wall()))
 		writer_enqueue(s->state_writer, s->watched.state_name);
 }
@@ -456,6 +460,11 @@ static void on_address_claim(void *user, const struct address_claim *claim)
 	step_request(s);
 }
 
+static void on_l2_error_change(void *user)
+{
+	state_write(user);
+}
+
 static void on_probe(void *user, const struct responder_probe *result)
 {
 	struct speaker *s = user;
@@ -706,7 +715,7 @@ static void setup_bgp(struct speaker *s)
 static void setup_engines(struct speaker *s, const struct exclude *exclude)
 {
 	struct responder_options responder = {s->opt->refresh_interval, &random_system};
-	struct l2_callbacks l2 = {on_address_claim, on_probe, s};
+	struct l2_callbacks l2 = {on_address_claim, on_probe, s, on_l2_error_change};
 
 	s->responder = responder_new(&responder);
 	s->l2 = l2_io_new(s->loop, s->responder, &l2);

@@ -22,6 +22,9 @@ struct config_state;
 /* The kind in status.errors[] for a working speaker that stays unready to stop a rollout. */
 #define CONFIG_STATE_STOPS_ROLLOUT "Pod"
 
+/* The kind in status.errors[] for a node that cannot send ARP or NDP. */
+#define CONFIG_STATE_LAYER2 "Node"
+
 /* The kind in status.errors[] for a Service, named "namespace/name", that has a write conflict. */
 #define CONFIG_STATE_WRITE_CONFLICT "Service"
 

@@ -193,7 +193,7 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 			ndp_fill(link, &addr->ip, out);
 		out->ifindex = link->ifindex;
 		r->sending_step++;
-		addr->counts.gratuitous++;
+		out->counter = &addr->counts.gratuitous;
 		return true;
 	}
 	return false;
@@ -226,6 +226,7 @@ static bool defense_postpone(struct responder *r, struct responder_vip *addr, us
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
+	out->counter = NULL;
 	r->held = responder_is_held(r, now);
 	reception_tick(r, now);
 	if (request_next(r, out) || inspection_output(r, now, out) ||

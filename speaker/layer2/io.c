@@ -16,15 +16,20 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "metallb/buf.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 #include "speaker/helper/client.h"
 #include "speaker/layer2/memberships.h"
 
-#define FRAMES_PER_WAKE  64   /* frames received before yielding to the event loop */
-#define FRAME_MAX        2048 /* receive buffer size in bytes */
-#define RETRY_S          5.
+#define FRAMES_PER_WAKE 64   /* frames received before yielding to the event loop */
+#define FRAME_MAX       2048 /* receive buffer size in bytes */
+#define RETRY_S         5.
+/* A failure to send is reported once it has lasted this long, and until a frame is sent. */
+#define FAILURE_MIN (3 * USEC_PER_SEC)
+/* The report also ends if there has been nothing to send for this long. */
+#define FAILURE_EXPIRY   (60 * USEC_PER_SEC)
 #define CLOSE_INTERVAL_S 0.1
 #define CLOSING_MAX      1024
 #define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
@@ -35,6 +40,8 @@ struct port_socket {
 	struct port *port;
 	ev_io io;
 	int fd;
+	int error; /* the errno of the last attempt to open or to send, or 0 */
+	usec_t first_failure, last_failure;
 	enum responder_result (*recv)(struct responder *r, unsigned ifindex, const void *frame,
 				      size_t len, usec_t now, struct l2_frame *reply);
 };
@@ -59,6 +66,7 @@ struct l2_io {
 	ev_timer timer, retry, closer;
 	uint64_t overruns;
 	struct log_limit limit;
+	struct buf failures; /* see l2_io_error() */
 };
 
 /* ---- sending ---- */
@@ -71,21 +79,39 @@ static struct port *port_find(const struct l2_io *io, unsigned ifindex)
 	return NULL;
 }
 
+static void socket_failed(struct port_socket *s, int error)
+{
+	struct l2_io *io = s->port->io;
+
+	s->last_failure = clock_now();
+	if (!s->error)
+		s->first_failure = s->last_failure;
+	s->error = error;
+	if (!ev_is_active(&io->retry))
+		ev_timer_again(io->loop, &io->retry);
+}
+
 static void frame_send(struct l2_io *io, const struct l2_frame *f)
 {
 	struct port *port = port_find(io, f->ifindex);
-	int fd = -1;
 	unsigned suppressed;
 
-	if (port)
-		fd = f->ethertype == ETHERTYPE_ARP_VALUE ? port->arp.fd : port->ndp.fd;
-	if (fd < 0 || send(fd, f->data, f->len, MSG_DONTWAIT) >= 0)
+	if (!port)
 		return;
-	const char *reason = strerror(errno);
+	struct port_socket *s = f->ethertype == ETHERTYPE_ARP_VALUE ? &port->arp : &port->ndp;
 
+	if (s->fd < 0)
+		return;
+	if (send(s->fd, f->data, f->len, MSG_DONTWAIT) >= 0) {
+		s->error = 0;
+		if (f->counter)
+			(*f->counter)++;
+		return;
+	}
+	socket_failed(s, errno);
 	if (log_limit_ok(&io->limit, clock_now(), 10 * USEC_PER_SEC, 5, &suppressed))
 		log_warn("layer2: failed to send frame", "interface", port->link.name, "error",
-			 reason, "suppressed", log_int(suppressed), NULL);
+			 strerror(s->error), "suppressed", log_int(suppressed), NULL);
 }
 
 static void groups_flush(struct l2_io *io)
@@ -197,10 +223,11 @@ static void socket_open(struct port_socket *s, uint16_t ethertype)
 			  NULL);
 		if (fd >= 0)
 			close(fd);
-		ev_timer_again(port->io->loop, &port->io->retry);
+		socket_failed(s, -r);
 		return;
 	}
 	s->fd = fd;
+	s->error = 0;
 	ev_io_init(&s->io, on_frames, fd, EV_READ);
 	s->io.data = s;
 	ev_io_start(port->io->loop, &s->io);
@@ -315,6 +342,34 @@ void l2_io_set_links(struct l2_io *io, const struct links *links)
 	l2_io_flush(io);
 }
 
+/* Appends the socket's failure to `out` if it is a lasting one. */
+static void failure_add(struct port_socket *s, const char *protocol, struct buf *out)
+{
+	struct l2_io *io = s->port->io;
+
+	if (!s->error || clock_now() - s->last_failure > FAILURE_EXPIRY) {
+		s->error = 0;
+		return;
+	}
+	ev_timer_again(io->loop, &io->retry);
+	if (s->last_failure - s->first_failure >= FAILURE_MIN)
+		buf_printf(out, "%scannot send %s on interface %s: %s", out->len ? "; " : "",
+			   protocol, s->port->link.name, strerror(s->error));
+}
+
+static void failures_update(struct l2_io *io)
+{
+	_cleanup_(buf_fini) struct buf old = io->failures;
+
+	io->failures = (struct buf){0};
+	for (size_t i = 0; i < io->n_ports; i++) {
+		failure_add(&io->ports[i]->arp, "ARP", &io->failures);
+		failure_add(&io->ports[i]->ndp, "NDP", &io->failures);
+	}
+	if (io->cb.on_error_change && strcmp(buf_str(&old), buf_str(&io->failures)) != 0)
+		io->cb.on_error_change(io->cb.user);
+}
+
 static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct l2_io *io = w->data;
@@ -325,6 +380,12 @@ static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 		port_sync(io->ports[i]);
 	if (memberships_retry(io->memberships) > 0)
 		ev_timer_again(loop, w);
+	failures_update(io);
+}
+
+const char *l2_io_error(const struct l2_io *io)
+{
+	return buf_str(&io->failures);
 }
 
 /* ---- lifecycle ---- */
@@ -360,6 +421,7 @@ struct l2_io *l2_io_free(struct l2_io *io)
 		close(io->closing[--io->n_closing]);
 	free(io->ports);
 	memberships_free(io->memberships);
+	buf_fini(&io->failures);
 	free(io);
 	return NULL;
 }

@@ -18,6 +18,7 @@ struct l2_callbacks {
 	void (*on_address_claim)(void *user, const struct address_claim *claim);
 	void (*on_probe)(void *user, const struct responder_probe *result);
 	void *user;
+	void (*on_error_change)(void *user); /* l2_io_error() has changed; may be NULL */
 };
 
 /*
@@ -31,6 +32,11 @@ struct l2_io *l2_io_free(struct l2_io *io);
 void l2_io_set_links(struct l2_io *io, const struct links *links);
 /* Updates groups, sends due frames and arms the timer. Call it after any input to the responder. */
 void l2_io_flush(struct l2_io *io);
+/*
+ * Describes the interfaces on which ARP or NDP has not been sent for several seconds, or returns
+ * "". The text is borrowed until the next turn of the event loop.
+ */
+const char *l2_io_error(const struct l2_io *io);
 /* Returns the total number of frames that the kernel dropped because a socket buffer was full. */
 uint64_t l2_io_overruns(struct l2_io *io);
 

@@ -80,10 +80,10 @@ static const struct mac *address_mac(const struct responder_vip *addr,
 
 /* Accounts for a reply with this link and MAC address. */
 static void reply_note(struct responder *r, struct responder_vip *addr,
-		       const struct link_peer *target, usec_t now)
+		       const struct link_peer *target, usec_t now, struct l2_frame *reply)
 {
 	addr->counts.requests++;
-	addr->counts.responses++;
+	reply->counter = &addr->counts.responses;
 	if (addr->entry.proxy)
 		inspection_start(r, target, now);
 }
@@ -144,7 +144,7 @@ static enum responder_result arp_handle(struct responder *r, const struct usable
 		return RESPONDER_OTHER_INTERFACE;
 	if (responder_is_muted(r, link->ifindex))
 		return RESPONDER_MUTED;
-	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now);
+	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now, reply);
 	arp_reply(link, q, mac, reply);
 	return RESPONDER_REPLY;
 }
@@ -227,7 +227,7 @@ static enum responder_result ndp_handle(struct responder *r, const struct usable
 		return RESPONDER_NO_SENDER;
 	if (responder_is_muted(r, link->ifindex))
 		return RESPONDER_MUTED;
-	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now);
+	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now, reply);
 	ndp_reply(link, q, mac, reply);
 	return RESPONDER_REPLY;
 }

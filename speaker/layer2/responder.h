@@ -213,7 +213,7 @@ struct responder_request {
 /* Queues a request. Requests beyond RESPONDER_REQUESTS_MAX are dropped. */
 void responder_send_request(struct responder *r, const struct responder_request *q);
 
-/* The counters of a VIP, which end when the VIP is removed. */
+/* The counters of a VIP, which end when the VIP is removed. The sender of a frame counts it. */
 struct responder_counts {
 	struct ip ip;
 	uint64_t requests, responses, gratuitous;

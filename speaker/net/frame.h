@@ -30,6 +30,7 @@ struct l2_frame {
 	uint16_t ethertype;
 	uint16_t len;
 	uint8_t data[L2_FRAME_MAX];
+	uint64_t *counter; /* to increment at once if the frame is sent; may be NULL */
 };
 
 static const struct mac mac_broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};

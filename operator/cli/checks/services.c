@@ -439,6 +439,16 @@ static void report_config_error(struct checker *ck, json_object *state, json_obj
 		"{} reports: %s", buf_str(&text));
 }
 
+static void report_send_failure(struct checker *ck, json_object *error)
+{
+	const char *node = kube_json_str(error, "name");
+
+	check_report_on(ck, ABOUT(.node = node, .label = node, .outage = true), BAD,
+			"check the interface's egress filters (tc, nftables) and its driver; the "
+			"VIPs do not move by themselves",
+			"{} %s", kube_json_str(error, "message"));
+}
+
 /* Reports a ConfigurationState's errors, except for write conflicts and unavailable features. */
 static void report_config_errors(struct checker *ck, json_object *state)
 {
@@ -447,7 +457,9 @@ static void report_config_errors(struct checker *ck, json_object *state)
 	if (!json_is(status, "result", "Invalid"))
 		return;
 	json_for_each (kube_json_get(status, "errors"), error)
-		if (!json_is(error, "kind", CONFIG_STATE_WRITE_CONFLICT))
+		if (json_is(error, "kind", CONFIG_STATE_LAYER2))
+			report_send_failure(ck, error);
+		else if (!json_is(error, "kind", CONFIG_STATE_WRITE_CONFLICT))
 			report_config_error(ck, state, error);
 	if (kube_json_get(status, "errors") || kube_json_get(status, "unavailableFeatures"))
 		return;

@@ -233,7 +233,12 @@ static enum responder_result recv_arp(struct responder *r, unsigned ifindex, uin
 
 	arp_encode(&q, frame);
 	memset(reply, 0xaa, sizeof(*reply));
-	return responder_recv_arp(r, ifindex, frame, sizeof(frame), 0, reply);
+	enum responder_result result =
+		responder_recv_arp(r, ifindex, frame, sizeof(frame), 0, reply);
+
+	if (result == RESPONDER_REPLY)
+		(*reply->counter)++;
+	return result;
 }
 
 static void test_arp_replies(void **state)
@@ -354,8 +359,9 @@ static size_t drain(struct responder *r, usec_t now)
 	struct l2_frame f;
 	size_t n = 0;
 
-	while (responder_output(r, now, &f))
-		n++;
+	for (; responder_output(r, now, &f); n++)
+		if (f.counter)
+			(*f.counter)++;
 	return n;
 }
 
@@ -807,7 +813,8 @@ static void test_unsolicited_advertisement(void **state)
 	assert_int_equal(responder_recv_ndp(r, 2, f.data, f.len, 0, &reply), RESPONDER_OWN);
 	for (int i = 0; i < RESPONDER_ROUNDS; i++)
 		drain(r, i * RESPONDER_INTERVAL);
-	assert_int_equal(responder_counts_next(r, &(size_t){0})->gratuitous, RESPONDER_ROUNDS);
+	/* The first frame was never sent. */
+	assert_int_equal(responder_counts_next(r, &(size_t){0})->gratuitous, RESPONDER_ROUNDS - 1);
 	responder_link_del(r, 3); /* It has no IPv6. */
 	assert_true(responder_deadline(r) == USEC_NEVER);
 	responder_free(r);
