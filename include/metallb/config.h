@@ -213,6 +213,7 @@ struct config_finding {
 	 * The distinction matters for conformance tests and mixed clusters.
 	 */
 	bool metallb;
+	bool is_unsupported; /* a warning that the BGP backend ignores the field */
 };
 
 struct config_report {

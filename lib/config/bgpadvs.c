@@ -126,13 +126,12 @@ static bool is_ibgp_only(const struct build *b, const struct bgpadvertisement *i
 /* Warns about attributes that no peer will receive. The routes are advertised without them. */
 static void warn_attributes(struct build *b, const struct bgpadvertisement *in)
 {
-	static const char unsupported[] = "is ignored: the frr-k8s backends do not support it";
 	bool frr_k8s = b->opt->backend == BACKEND_FRR_K8S;
 
 	if (frr_k8s && *in->link_bandwidth)
-		build_warn(b, &in->obj, "spec.linkBandwidth", "%s", unsupported);
+		build_warn_unsupported(b, &in->obj, "spec.linkBandwidth");
 	if (frr_k8s && in->as_path_prepend)
-		build_warn(b, &in->obj, "spec.asPathPrepend", "%s", unsupported);
+		build_warn_unsupported(b, &in->obj, "spec.asPathPrepend");
 	else if (in->as_path_prepend && is_ibgp_only(b, in))
 		build_warn(b, &in->obj, "spec.asPathPrepend",
 			   "has no effect on iBGP peers, which are the only peers of this "
@@ -143,7 +142,7 @@ static bool build_adv(struct build *b, struct bgpadv_build *w)
 {
 	const struct bgpadvertisement *in = w->in;
 	struct pool_selection s = {0};
-	bool ok = true;
+	bool ok = true, built_in = b->opt->backend != BACKEND_FRR_K8S;
 
 	w->out = arena_alloc(b->arena, sizeof(*w->out));
 	w->nodes = nodes_select(b, &in->node_selectors);
@@ -153,8 +152,8 @@ static bool build_adv(struct build *b, struct bgpadv_build *w)
 		.aggregation_length = (unsigned)in->aggregation_length,
 		.aggregation_length_v6 = (unsigned)in->aggregation_length_v6,
 		.attrs = {.local_pref = (uint32_t)in->local_pref,
-			  .as_path_prepend = (uint8_t)in->as_path_prepend},
-		.link_bandwidth = in->link_bandwidth[0] != '\0',
+			  .as_path_prepend = built_in ? (uint8_t)in->as_path_prepend : 0},
+		.link_bandwidth = built_in && *in->link_bandwidth,
 		.nodes = w->nodes->names,
 		.peers = strs_copy(b->arena, &w->peers),
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),

@@ -118,6 +118,8 @@ bool build_reject_strict(struct build *b, const struct api_object *obj, const ch
 /* Records a reference to a missing object that may be created later. Returns false. */
 bool build_reject_transient(struct build *b, const struct api_object *obj, const char *field,
 			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Records a warning that the frr-k8s backends ignore the field. */
+void build_warn_unsupported(struct build *b, const struct api_object *obj, const char *field);
 /* Replaces EFFECT_SKIPPED in the error that was recorded last. */
 void build_set_effect(struct build *b, enum finding_effect effect);
 /* Records a warning. The object remains in the configuration. */

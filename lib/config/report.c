@@ -80,6 +80,15 @@ void build_warn(struct build *b, const struct api_object *obj, const char *field
 	va_end(ap);
 }
 
+void build_warn_unsupported(struct build *b, const struct api_object *obj, const char *field)
+{
+	size_t at = b->rounds->n_findings;
+
+	build_warn(b, obj, field, "is ignored: the frr-k8s backends do not support it");
+	if (at < b->rounds->n_findings)
+		b->rounds->findings[at].is_unsupported = true;
+}
+
 void report_finish(struct rounds *rounds)
 {
 	struct config_report *report = rounds->report;

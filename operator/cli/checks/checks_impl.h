@@ -11,8 +11,9 @@
 /* Suggested fixes, which must work for users who have no source checkout. */
 #define FIX_INSTALL                                                                                \
 	"apply metallb-c.yaml from the release, or upgrade the Helm release with your values"
-#define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
-#define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
+#define FIX_CRDS        "apply metallb-c-crds.yaml from the release"
+#define FIX_MIGRATE     "finish the migration by deleting MetalLB's controller and speakers"
+#define FIX_UNSUPPORTED "remove the field, or use a built-in BGP backend"
 #define FIX_OFF_LINK                                                                               \
 	"use a pool in the nodes' subnet; if the clients or their router have an on-link route "   \
 	"to "                                                                                      \

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "metallb/schema.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
@@ -81,10 +82,29 @@ static void check_objects(struct checker *ck, const struct cluster *after)
 		const char *kind = api_kind_info(f->obj->kind)->kind, *name = f->obj->meta.name;
 
 		if (f->severity == FINDING_WARNING)
-			check_report(ck, WARN, NULL, "%s %s: %s%s%s", kind, name, f->field,
-				     *f->field ? ": " : "", f->message);
+			check_report(ck, f->is_unsupported ? BAD : WARN,
+				     f->is_unsupported ? FIX_UNSUPPORTED : NULL, "%s %s: %s%s%s",
+				     kind, name, f->field, *f->field ? ": " : "", f->message);
 		else
 			report_invalid(ck, kind, name, f->field, f->message);
+	}
+}
+
+/* Reports the fields of a later MetalLB version, which the API server prunes with our CRDs. */
+static void check_unknown_fields(struct checker *ck, const struct docs *docs)
+{
+	for (const struct doc *d = docs->items; d < docs->items + docs->n; d++) {
+		struct schema_report report;
+
+		if (!d->known || d->kind >= CONFIG_KIND_COUNT)
+			continue;
+		api_schema_check(d->kind, d->json, NULL, &report);
+		for (size_t i = 0; i < report.unknown.n; i++)
+			if (strncmp(report.unknown.items[i], "spec.", 5) == 0)
+				check_report(ck, BAD, "remove the field if you do not need it",
+					     "%s %s: %s is not supported, and would be dropped",
+					     d->kind_name, d->name, report.unknown.items[i]);
+		schema_report_fini(&report);
 	}
 }
 
@@ -205,6 +225,7 @@ static void compare(struct migration *m)
 	struct cluster *after = cluster_build(m->ck->f, &m->docs, &opt);
 
 	check_objects(m->ck, after);
+	check_unknown_fields(m->ck, &after->docs);
 	json_object *plan = plan_build(after, NULL, m->ck->f->now);
 
 	for (size_t i = 0; i < after->lists.objs.n_peers; i++)

@@ -484,9 +484,10 @@ void check_config(struct checker *ck)
 		const char *kind = f->obj ? api_kind_info(f->obj->kind)->kind : NULL;
 
 		if (kind && f->severity == FINDING_WARNING)
-			check_report_on(ck, about_object(kind, f->obj->meta.name, NULL), NOTE, NULL,
-					"%s %s: %s: %s", kind, f->obj->meta.name, f->field,
-					f->message);
+			check_report_on(ck, about_object(kind, f->obj->meta.name, NULL),
+					f->is_unsupported ? BAD : NOTE,
+					f->is_unsupported ? FIX_UNSUPPORTED : NULL, "%s %s: %s: %s",
+					kind, f->obj->meta.name, f->field, f->message);
 	}
 	if (ck->f->results[FACT_POOLS].value && json_count(ck->f->results[FACT_POOLS].value) == 0) {
 		check_report(ck, NOTE, NULL, "there is no IPAddressPool: no IPs can be allocated");

@@ -58,8 +58,13 @@ static json_object *path_json(const struct announce_path *p, const struct config
 	char buf[PREFIX_STR_MAX];
 	json_object *o = json_new("{'prefix':%s, 'peer':%s, 'session'?:%s}",
 				  prefix_format(&p->prefix, buf), peer->name, session);
+	struct route_attrs sent = p->attrs;
 
-	route_attrs_add_json(&p->attrs, o);
+	if (config_peer_is_internal(peer))
+		sent.as_path_prepend = 0;
+	else
+		sent.local_pref = 0;
+	route_attrs_add_json(&sent, o);
 	return o;
 }
 

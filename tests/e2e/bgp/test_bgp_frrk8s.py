@@ -14,6 +14,7 @@ from tests.e2e.bgp.bgp_lab import (  # noqa: F401
 from tests.e2e.bgp.bgp_traffic import set_withdraw
 from tests.e2e.bgp.frrk8s import NodeFrr
 from tests.e2e.bgp.frrk8s_lab import CRD, KIND, crd_apply, set_external, set_internal
+from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM
 
 OTHER = "frr-k8s-system"
@@ -250,3 +251,12 @@ def test_external_namespace_and_another_backend(crd_installed, lab, router):
         set_internal(lab.cluster)
         lab.api.delete("Secret", "md5", SYSTEM)
         lab.api.delete("Namespace", OTHER)
+
+
+def test_ignored_attributes_are_named_and_not_shown_as_sent(crd_installed, lab):
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack", asPathPrepend=3, localPref=200)
+    wait_output(lab, ["doctor"], 1, "BGPAdvertisement routed: spec.asPathPrepend: is ignored")
+    lab.wait(lambda: len(statuses(lab)) == 3, 30, "the routes")
+    output = cli(lab.cluster, "why", f"{lab.namespace}/web")[1]
+    assert "/32" in output and "asPathPrepend 3" not in output and "localPref 200" not in output, output

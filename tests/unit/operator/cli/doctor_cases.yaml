@@ -834,6 +834,15 @@ cases:
             spec: {template: {spec: {containers: [{image: metallb/speaker, env: *frr-k8s-mode}]}}}
       metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr-k8s}}]}
     findings: ["warning migration: Flux manages MetalLB", "warning migration: metallb-c.yaml does not include frr-k8s"]
+  - id: migration-drops-fields-of-a-later-metallb
+    facts:
+      deployments: {items: []}
+      daemonsets: {items: [{metadata: {name: speaker, namespace: ns}, spec: {template: {spec: {containers: [{image: metallb/speaker, env: *frr-k8s-mode}]}}}}]}
+      metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr-k8s}}]}
+      bgpadvertisements: {items: [{metadata: {name: standby, namespace: ns}, spec: {asPathPrepend: 3, med: 10}}]}
+    findings:
+      - "bad migration: BGPAdvertisement standby: spec.asPathPrepend: is ignored"
+      - "bad migration: BGPAdvertisement standby: spec.med is not supported, and would be dropped"
   - id: migration-with-flux
     facts:
       deployments: {items: []}
