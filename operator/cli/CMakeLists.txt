@@ -6,7 +6,8 @@ add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_rea
 target_link_libraries(legacy_config_core PUBLIC kube_core config yaml base PkgConfig::JSONC)
 
 # The cluster model, the checks, the status, and the prediction of allocations and announcements.
-add_library(cli_model_core STATIC checks/announced.c checks/checks.c checks/control_plane.c
+add_library(cli_model_core STATIC checks/aggregates.c
+  checks/announced.c checks/checks.c checks/control_plane.c
   checks/crds.c checks/data_plane.c checks/environment.c checks/hosts.c checks/findings.c
   checks/frr_k8s.c checks/installation.c checks/migration.c checks/migration_settings.c
   checks/nodes.c checks/pod_readiness.c checks/probe.c checks/revisions.c checks/services.c

@@ -9,9 +9,8 @@
 #define HEALTH_FACTS   (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))
 #define WORKLOAD_FACTS (FACT_BIT(FACT_DEPLOYMENTS) | FACT_BIT(FACT_DAEMONSETS))
 
-/* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
-static struct finding_subject about_vip(struct checker *ck, const struct cluster_service *service,
-					const char *vip)
+struct finding_subject check_about_vip(struct checker *ck, const struct cluster_service *service,
+				       const char *vip)
 {
 	return ABOUT(.service = service->key,
 		     .label = arena_printf(ck->cluster->arena, "%s (%s)", service->key, vip));
@@ -54,7 +53,7 @@ static const char *find_neighbor(const struct cluster *cl, const struct ip *ip)
 static void check_off_link(struct checker *ck, const struct cluster_service *service,
 			   const char *vip)
 {
-	struct finding_subject about = about_vip(ck, service, vip);
+	struct finding_subject about = check_about_vip(ck, service, vip);
 
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
@@ -103,7 +102,7 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 		/* An interface can be on the VIP's network without having an IP there. */
 		bool certain = !routed && match != MATCH_NO_FAMILY && owner->interfaces.n == 0;
 
-		check_report_on(ck, about_vip(ck, service, vip), certain ? BAD : WARN,
+		check_report_on(ck, check_about_vip(ck, service, vip), certain ? BAD : WARN,
 				"make a node of that subnet eligible (with externalTrafficPolicy "
 				"Local, run a pod there); if the owner has an interface on that "
 				"network, name it in the L2Advertisement's spec.interfaces",
@@ -120,7 +119,7 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 		cluster_explain_invalid(cl, INVALID_L2ADV, pool->name, &invalid, &fix);
 		buf_add_str(&fix.text,
 			    "add an L2Advertisement, or use a pool outside the nodes' subnets");
-		check_report_on(ck, about_vip(ck, service, vip), WARN, buf_str(&fix.text),
+		check_report_on(ck, check_about_vip(ck, service, vip), WARN, buf_str(&fix.text),
 				"{} may be unreachable from its subnet: only BGP announces it, but "
 				"it is in a subnet of node %s, whose hosts "
 				"expect an ARP or NDP reply%s",
@@ -135,7 +134,7 @@ static bool report_foreign(struct checker *ck, const struct cluster_service *ser
 	const struct table_entry *foreign = cluster_foreign_announcer(ck->cluster, service);
 
 	if (foreign)
-		check_report_on(ck, about_vip(ck, service, vip), UNKNOWN,
+		check_report_on(ck, check_about_vip(ck, service, vip), UNKNOWN,
 				"send a request to the VIP, or finish the speakers' rollout",
 				"{} may be announced by %s on %s, which reports no status",
 				(const char *)foreign->value, foreign->key);
@@ -151,7 +150,7 @@ static void check_owners(struct checker *ck, const struct cluster_service *servi
 				     ? cluster_unannounced_ip(cl, service, &why, &fix)
 				     : NULL;
 	struct finding_subject about =
-		about_vip(ck, service, unsent ? unsent : service->svc->ingress.items[0]);
+		check_about_vip(ck, service, unsent ? unsent : service->svc->ingress.items[0]);
 	json_object *conflict = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
 							 VIP_REASON_ADDRESS_CONFLICT);
 
@@ -177,7 +176,8 @@ static void check_owners(struct checker *ck, const struct cluster_service *servi
 				"check that these nodes reach each other and the API server",
 				"{} has duplicate owners: %s", buf_str(&why));
 	} else if (conflict) {
-		check_report_on(ck, about_vip(ck, service, kube_json_str(conflict, "ip")), BAD,
+		check_report_on(ck, check_about_vip(ck, service, kube_json_str(conflict, "ip")),
+				BAD,
 				"remove the IP from the conflicting host or from the pool's "
 				"spec.addresses",
 				"{} has an address conflict: another host, %s on interface %s",
@@ -218,5 +218,6 @@ void check_announced(struct checker *ck)
 		if (service->state == SERVICE_STATE_ANNOUNCED)
 			n++;
 	}
+	check_aggregates(ck);
 	check_pass(ck, "%zu %s announced", n, n == 1 ? "Service is" : "Services are");
 }

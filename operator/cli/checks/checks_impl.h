@@ -114,6 +114,10 @@ void check_helm_revisions(struct checker *ck);
 
 /* Reports VIPs that are unannounced, have duplicate owners or conflict with another host. */
 void check_announced(struct checker *ck);
+void check_aggregates(struct checker *ck); /* part of check_announced() */
+/* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
+struct finding_subject check_about_vip(struct checker *ck, const struct cluster_service *service,
+				       const char *vip);
 
 /* ---- checks/probe.c ---- */
 

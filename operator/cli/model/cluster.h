@@ -248,6 +248,9 @@ void cluster_confirm_owners(const struct cluster *cl, const struct cluster_servi
 
 /* ---- model/routes.c ---- */
 
+/* Returns whether the session of `node` with `peer` carries routes to `ip`. */
+bool cluster_peer_carries_ip(const struct cluster *cl, const char *peer, const char *node,
+			     const struct ip *ip);
 /* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */
 bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
 			  const char *node);

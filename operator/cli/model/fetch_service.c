@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fetches the facts about one Service. Only the list of Services, which is filtered on arrival,
- * grows with the number of other Services.
+ * Fetches the facts about one Service. Only the lists that are filtered on arrival grow with the
+ * number of other Services: the Services and, with aggregates, the ServiceBGPStatuses.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/cache.h"
 #include "metallb/table.h"
@@ -21,8 +22,11 @@
 struct target {
 	json_object *service;
 	const char *ns, *name;
-	struct table ips;      /* its load balancer IPs and spec.externalIPs, as text */
-	bool needs_prediction; /* it is pending, and the operator has given no reason */
+	struct table ips; /* its load balancer IPs and spec.externalIPs, as text */
+	/* With policy Local, the widest aggregates of its IPs, by family. Otherwise IP_NONE. */
+	struct prefix aggregates[2];
+	struct table neighbors; /* "namespace/name" of the other Services in these aggregates */
+	bool needs_prediction;  /* it is pending, and the operator has given no reason */
 };
 
 static json_object *ingress_of(json_object *service)
@@ -47,6 +51,40 @@ static void target_init(struct target *t, json_object *service)
 					 SERVICE_CONDITION_ALLOCATED);
 }
 
+/* Sets t->aggregates from the list of BGPAdvertisements. */
+static void aggregates_set(struct target *t, json_object *advertisements)
+{
+	struct ip ip;
+
+	json_for_each (ingress_of(t->service), entry) {
+		if (!ip_parse(kube_json_str(entry, "ip"), &ip))
+			continue;
+		unsigned len = IP_BITS(ip.family);
+
+		json_for_each (advertisements, o) {
+			json_object *own = json_at(o, "spec",
+						   ip.family == IP_V4 ? "aggregationLength"
+								      : "aggregationLengthV6");
+
+			if (own)
+				len = MIN(len, (unsigned)json_object_get_int(own));
+		}
+		if (len < IP_BITS(ip.family))
+			t->aggregates[ip_family_index(ip.family)] = prefix_of(&ip, len);
+	}
+}
+
+static bool shares_aggregate(const struct target *t, json_object *service)
+{
+	struct ip ip;
+
+	json_for_each (ingress_of(service), entry)
+		if (ip_parse(kube_json_str(entry, "ip"), &ip) &&
+		    prefix_contains(&t->aggregates[ip_family_index(ip.family)], &ip))
+			return true;
+	return false;
+}
+
 static bool shares_ip(const struct target *t, json_object *service)
 {
 	json_for_each (ingress_of(service), entry)
@@ -63,11 +101,37 @@ static bool is_related(const void *user, json_object *service)
 	if (strcmp(kube_meta_str(service, "name"), t->name) == 0 &&
 	    strcmp(kube_meta_str(service, "namespace"), t->ns) == 0)
 		return false;
-	if (json_count(json_at(service, "spec", "externalIPs")) > 0 || shares_ip(t, service))
+	if (json_count(json_at(service, "spec", "externalIPs")) > 0 || shares_ip(t, service) ||
+	    shares_aggregate(t, service))
 		return true;
 	return t->needs_prediction &&
 	       (json_is(kube_json_get(service, "spec"), "type", "LoadBalancer") ||
 		json_count(ingress_of(service)) > 0);
+}
+
+static bool is_status_of_neighbor(const void *user, json_object *status)
+{
+	const struct target *t = user;
+	_cleanup_free_ char *key = kube_key(json_str_at(status, "status", "serviceNamespace"),
+					    json_str_at(status, "status", "serviceName"));
+
+	return table_find(&t->neighbors, key);
+}
+
+/* Fetches the statuses that show which nodes advertise the target's aggregates for other Services.
+ */
+static void fetch_neighbor_statuses(struct fetch *fetch, struct target *t)
+{
+	json_for_each (fetch->facts->results[FACT_SERVICES].value, other) {
+		_cleanup_free_ char *key =
+			kube_key(kube_meta_str(other, "namespace"), kube_meta_str(other, "name"));
+
+		if (shares_aggregate(t, other))
+			table_set(&t->neighbors, key, t);
+	}
+	if (table_count(&t->neighbors) > 0)
+		fetch_list(fetch, FACT_BGPSTATUSES,
+			   (struct query){.keep = is_status_of_neighbor, .user = t});
 }
 
 static void fetch_slices(struct fetch *fetch, json_object *service)
@@ -92,7 +156,7 @@ static void fetch_workloads(struct fetch *fetch)
 	}
 }
 
-static void fetch_narrowed(struct fetch *fetch, const struct target *t)
+static void fetch_narrowed(struct fetch *fetch, struct target *t)
 {
 	struct fact_result *services = &fetch->facts->results[FACT_SERVICES];
 	_cleanup_free_ char *statuses =
@@ -114,6 +178,7 @@ static void fetch_narrowed(struct fetch *fetch, const struct target *t)
 	json_for_each (services->value, other)
 		if (shares_ip(t, other))
 			fetch_slices(fetch, other);
+	fetch_neighbor_statuses(fetch, t);
 	fetch_wait(fetch);
 	if (!services->value)
 		services->value = json_new("{'items':[]}");
@@ -140,7 +205,12 @@ static bool fetch_service(struct fetch *fetch, const char *key, struct err *err)
 	services->value = NULL;
 	target_init(&t, service);
 	fetch_sets(fetch, fetch->facts->sets, NARROWED);
+	if (json_is(kube_json_get(service, "spec"), "externalTrafficPolicy", "Local")) {
+		fetch_wait(fetch);
+		aggregates_set(&t, fetch->facts->results[FACT_BGPADVS].value);
+	}
 	fetch_narrowed(fetch, &t);
+	table_fini(&t.neighbors);
 	table_fini(&t.ips);
 	fetch->facts->results[FACT_VIP].value = vip_poll_once(fetch->client);
 	return true;

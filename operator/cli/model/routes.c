@@ -50,6 +50,12 @@ static struct blocker find_blocker(const struct cluster *cl, const char *peer, c
 	return (struct blocker){down ? down->error : NULL, NULL};
 }
 
+bool cluster_peer_carries_ip(const struct cluster *cl, const char *peer, const char *node,
+			     const struct ip *ip)
+{
+	return !find_blocker(cl, peer, node, ip).why;
+}
+
 bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
 			  const char *node)
 {
