@@ -139,7 +139,7 @@ void bgp_links_changed(struct bgp *b)
 		for (size_t k = 0; k < BGP_CONNS; k++) {
 			struct bgp_local local = p->conn[k].local;
 
-			bgp_local_update(b->links, p->cfg.interface, &local);
+			bgp_local_update(b->links, p, &local);
 			bgp_peer_local_changed(p, k, &local, clock_now());
 		}
 	}

@@ -121,11 +121,13 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl);
 /* Sets the TCP MD5 key for a peer (RFC 2385). An empty password deletes the key. */
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
 /* Gets the local address of a connected socket and the addresses of its interface. */
-int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out);
+int bgp_sock_local(const struct links *links, int fd, const struct bgp_peer *p,
+		   struct bgp_local *out);
 /*
- * Sets local->v4 and local->v6 from `interface` or, if that is "", from the interface that has
- * local->addr. Changes nothing if there is no such interface.
+ * Sets local->v4 and local->v6 from the peer's interface or, if it names none, from the interface
+ * that has local->addr. Changes nothing if there is no such interface. For a directly connected
+ * peer, local->v6 falls back to the link-local address.
  */
-void bgp_local_update(const struct links *links, const char *interface, struct bgp_local *local);
+void bgp_local_update(const struct links *links, const struct bgp_peer *p, struct bgp_local *local);
 
 #endif

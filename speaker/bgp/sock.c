@@ -160,7 +160,7 @@ static void sock_connected(struct bgp_sock *s)
 	if (getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
 		error = errno;
 	if (error == 0)
-		error = -bgp_sock_local(s->bgp->links, s->fd, s->peer->cfg.interface, &local);
+		error = -bgp_sock_local(s->bgp->links, s->fd, s->peer, &local);
 	if (error) {
 		sock_lost(s, error);
 		return;
@@ -280,7 +280,7 @@ static const char *accept_peer(struct bgp_listener *l, int fd, const struct sock
 	int r = bgp_sockopt_set(fd, &p->cfg, l->family);
 
 	if (r == 0)
-		r = bgp_sock_local(b->links, fd, p->cfg.interface, &local);
+		r = bgp_sock_local(b->links, fd, p, &local);
 	if (r < 0)
 		return strerror(-r);
 	int conn = bgp_peer_accept(p, &local, clock_now());

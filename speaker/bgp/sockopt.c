@@ -87,8 +87,20 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl)
 	return headers[ttl_at] < min_ttl ? -EPERM : 0;
 }
 
-void bgp_local_update(const struct links *links, const char *interface, struct bgp_local *local)
+static bool is_on_link(const struct links *links, unsigned ifindex, const struct ip *neighbor)
 {
+	struct prefix subnet;
+	struct ip ip;
+
+	for (size_t pos = 0; links_address_next(links, ifindex, &pos, &ip, &subnet);)
+		if (prefix_contains(&subnet, neighbor))
+			return true;
+	return false;
+}
+
+void bgp_local_update(const struct links *links, const struct bgp_peer *p, struct bgp_local *local)
+{
+	const char *interface = p->cfg.interface;
 	unsigned ifindex = *interface ? links_find_by_name(links, interface)
 				      : links_find_by_address(links, &local->addr);
 
@@ -96,9 +108,12 @@ void bgp_local_update(const struct links *links, const char *interface, struct b
 		return;
 	local->v4 = links_best_address(links, ifindex, IP_V4);
 	local->v6 = links_best_address(links, ifindex, IP_V6);
+	if (local->v6.family == IP_NONE && is_on_link(links, ifindex, &p->remote))
+		local->v6 = links_link_local(links, ifindex);
 }
 
-int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out)
+int bgp_sock_local(const struct links *links, int fd, const struct bgp_peer *p,
+		   struct bgp_local *out)
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
@@ -107,6 +122,6 @@ int bgp_sock_local(const struct links *links, int fd, const char *interface, str
 	if (getsockname(fd, (struct sockaddr *)&ss, &len) < 0)
 		return -errno;
 	out->addr = sockaddr_to_ip(&ss, NULL);
-	bgp_local_update(links, interface, out);
+	bgp_local_update(links, p, out);
 	return 0;
 }

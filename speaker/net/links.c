@@ -714,6 +714,13 @@ struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_fa
 	return best;
 }
 
+struct ip links_link_local(const struct links *l, unsigned ifindex)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	return link ? link_local_of(link) : (struct ip){0};
+}
+
 bool links_address_is_up(const struct links *l, const struct ip *ip)
 {
 	for (size_t i = 0; i < l->n; i++)

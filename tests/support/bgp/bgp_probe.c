@@ -314,7 +314,12 @@ static void on_input(struct ev_loop *loop, ev_io *w, int revents)
 
 static void on_links(void *user)
 {
-	(void)user;
+	struct probe *p = user;
+
+	if (!p->bgp)
+		return;
+	bgp_links_changed(p->bgp);
+	bgp_flush(p->bgp);
 }
 
 int main(int argc, char **argv)
@@ -334,7 +339,7 @@ int main(int argc, char **argv)
 		else
 			return 2;
 	}
-	if (netlink_new(p.loop, links, on_links, NULL, &netlink) < 0)
+	if (netlink_new(p.loop, links, on_links, &p, &netlink) < 0)
 		return 1;
 	p.bgp = bgp_new(p.loop, &opt, on_event, &p);
 	p.input.data = &p;

@@ -203,7 +203,7 @@ class Frr(Router):
 
 
 class Bird(Router):
-    install_routes = False  # True: the router's kernel forwards along the IPv4 routes, with ECMP
+    install_routes = False  # True: the router's kernel forwards along the routes, with ECMP
 
     def protocol(self, i, n):
         lines = [f"protocol bgp p{i} {{", f"  local {n['local'] if n['address'] else ''} as {self.asn};"]
@@ -239,6 +239,7 @@ class Bird(Router):
             "router id 10.0.0.101;\nprotocol device { scan time 1; }\n"
             "protocol direct { ipv4; ipv6; }\n"
             + ("protocol kernel { merge paths; ipv4 { export where source = RTS_BGP; }; }\n" if self.install_routes else "")
+            + ("protocol kernel { merge paths; ipv6 { export where source = RTS_BGP; }; }\n" if self.install_routes else "")
             + (f"protocol bfd {{ {self.bfd} }}\n" if self.bfd else "")
             + (f"protocol radv {{ {radv} }}\n" if radv else "")
             + "\n".join(self.protocol(i, n) for i, n in enumerate(self.neighbors))
