@@ -48,6 +48,7 @@ struct bgp_listener {
 	struct list link;
 	struct bgp *bgp;
 	char *vrf;
+	unsigned vrf_index; /* the VRF device to which the socket is bound, or 0 */
 	int family, fd;
 	struct table keys; /* peer addresses (struct ip) with an MD5 key on this socket */
 	ev_io io;
@@ -97,6 +98,8 @@ void bgp_sock_destroy(struct bgp_sock *s); /* Closes and frees the socket immedi
 void bgp_listeners_update(struct bgp *b);
 /* Closes and frees all listening sockets. */
 void bgp_listeners_free(struct bgp *b);
+/* Closes the listeners whose VRF was deleted or replaced. Returns whether there were any. */
+bool bgp_listeners_close_stale(struct bgp *b);
 
 /* ---- conflict_io.c ---- */
 /* Checks the peers that are due or about to connect. Returns when the next check is due. */

@@ -408,6 +408,22 @@ void bgp_listeners_free(struct bgp *b)
 		listener_free(container_of(pos, struct bgp_listener, link));
 }
 
+bool bgp_listeners_close_stale(struct bgp *b)
+{
+	struct list *pos, *tmp;
+	bool closed = false;
+
+	list_for_each_safe (pos, tmp, &b->listeners) {
+		struct bgp_listener *l = container_of(pos, struct bgp_listener, link);
+
+		if (*l->vrf && links_find_by_name(b->links, l->vrf) != l->vrf_index) {
+			listener_free(l);
+			closed = true;
+		}
+	}
+	return closed;
+}
+
 static void listener_add(struct bgp *b, int family, const char *vrf)
 {
 	/* The default VRF must come first; see listener_open(). */
@@ -424,6 +440,7 @@ static void listener_add(struct bgp *b, int family, const char *vrf)
 	struct bgp_listener *l = xcalloc(1, sizeof(*l));
 
 	*l = (struct bgp_listener){.bgp = b, .family = family, .fd = fd, .vrf = xstrdup(vrf)};
+	l->vrf_index = *vrf ? links_find_by_name(b->links, vrf) : 0;
 	list_add_tail(&b->listeners, &l->link);
 	ev_timer_init(&l->pause, on_accept_resume, 0., 0.);
 	ev_io_init(&l->io, on_listener, fd, EV_READ);
