@@ -191,8 +191,8 @@ static size_t min_len(uint8_t type)
 	}
 }
 
-enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8_t *type,
-				size_t *len, struct bgp_error *e)
+enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, uint8_t *type, size_t *len,
+				struct bgp_error *e)
 {
 	struct rd r = rd_init(data, n);
 
@@ -211,12 +211,10 @@ enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8
 	uint8_t t = rd_u8(&r);
 	uint8_t wire[2] = {(uint8_t)(l >> 8), (uint8_t)l};
 
-	/* OPEN and KEEPALIVE cannot be extended messages (RFC 8654 section 4). */
-	if (t == BGP_OPEN || t == BGP_KEEPALIVE)
-		max = BGP_MSG_MAX;
-	if (l < BGP_HEADER_LEN || l > max) {
+	if (l < BGP_HEADER_LEN || l > BGP_MSG_MAX) {
 		bgp_error_set(e, BGP_ERR_HEADER, BGP_HDR_LENGTH, wire, 2,
-			      "message length %u is outside %d..%zu", l, BGP_HEADER_LEN, max);
+			      "message length %u is outside %d..%d", l, BGP_HEADER_LEN,
+			      BGP_MSG_MAX);
 		return BGP_FRAME_BAD;
 	}
 	if (t < BGP_OPEN || t > BGP_ROUTE_REFRESH) {

@@ -19,7 +19,6 @@
 #define BGP_MARKER_LEN      16
 #define BGP_HEADER_LEN      19
 #define BGP_MSG_MAX         4096
-#define BGP_MSG_EXT_MAX     65535 /* RFC 8654 */
 #define BGP_VERSION         4
 #define BGP_AS_TRANS        23456u
 #define BGP_ERROR_DATA_MAX  256
@@ -99,18 +98,17 @@ void bgp_error_wrap_hard(struct bgp_error *e);
 enum bgp_frame { BGP_FRAME_MORE, BGP_FRAME_OK, BGP_FRAME_BAD };
 /*
  * Parses the header of the first message in a stream. Sets *type and *len (including the header)
- * once the header is complete, and returns BGP_FRAME_OK once the whole message is. `max` is
- * BGP_MSG_MAX or BGP_MSG_EXT_MAX.
+ * once the header is complete, and returns BGP_FRAME_OK once the whole message is.
  */
-enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8_t *type,
-				size_t *len, struct bgp_error *e);
+enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, uint8_t *type, size_t *len,
+				struct bgp_error *e);
 
 /* The capabilities in an OPEN (RFC 5492). Families are masks of BGP_FAMILY_*. */
 struct bgp_caps {
 	bool multiprotocol; /* If false, only IPv4 unicast is supported. */
 	unsigned families;  /* RFC 4760 */
 	bool v4_over_v6;    /* RFC 8950 */
-	bool refresh, extended_message;
+	bool refresh;
 	bool as4;
 	uint32_t asn4;
 	bool gr, gr_restarting, gr_notification; /* RFC 4724, N bit of RFC 8538 */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The OPEN codec: capabilities (RFC 5492), extended optional parameters (9072), multiprotocol
- * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538),
- * route refresh (2918) and extended messages (8654). No I/O.
+ * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538) and
+ * route refresh (2918). No I/O.
  *
  * Unknown capabilities are ignored, as RFC 5492 requires. An OPEN is rejected if a known capability
  * has an invalid length.
@@ -15,7 +15,6 @@ enum {
 	CAP_MULTIPROTOCOL = 1,
 	CAP_REFRESH = 2,
 	CAP_EXTENDED_NEXT_HOP = 5,
-	CAP_EXTENDED_MESSAGE = 6,
 	CAP_GRACEFUL_RESTART = 64,
 	CAP_AS4 = 65,
 	GR_RESTARTING = 0x8000,
@@ -81,10 +80,6 @@ static void put_caps(struct wr *w, const struct bgp_caps *c)
 		wr_u16(w, 1);
 		wr_u16(w, SAFI_UNICAST);
 		wr_u16(w, 2);
-	}
-	if (c->extended_message) {
-		wr_u8(w, CAP_EXTENDED_MESSAGE);
-		wr_u8(w, 0);
 	}
 	if (c->gr)
 		put_gr(w, c);
@@ -168,9 +163,6 @@ static bool get_cap(uint8_t code, struct rd v, struct bgp_caps *c)
 		break;
 	case CAP_EXTENDED_NEXT_HOP:
 		get_next_hop_caps(&v, c);
-		break;
-	case CAP_EXTENDED_MESSAGE:
-		c->extended_message = true;
 		break;
 	case CAP_GRACEFUL_RESTART:
 		get_gr(&v, c);

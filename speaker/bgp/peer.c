@@ -363,17 +363,6 @@ int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t no
 	return -1;
 }
 
-/*
- * Returns the maximum message length. Messages may exceed 4096 octets once both sides have
- * advertised support (RFC 8654).
- */
-static size_t max_len(const struct bgp_conn *c)
-{
-	return c->fsm.state == BGP_ST_ESTABLISHED && c->peer_open.caps.extended_message
-		       ? BGP_MSG_EXT_MAX
-		       : BGP_MSG_MAX;
-}
-
 /* Handles all complete messages in `data` and returns the number of bytes consumed. */
 static size_t recv_messages(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *data, size_t len,
 			    usec_t now)
@@ -384,7 +373,7 @@ static size_t recv_messages(struct bgp_peer *p, struct bgp_conn *c, const uint8_
 	uint8_t type;
 
 	while (c->is_open && !c->want_close) {
-		switch (bgp_frame_decode(data + done, len - done, max_len(c), &type, &n, &e)) {
+		switch (bgp_frame_decode(data + done, len - done, &type, &n, &e)) {
 		case BGP_FRAME_MORE:
 			return done;
 		case BGP_FRAME_BAD:

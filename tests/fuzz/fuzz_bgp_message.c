@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	char text[BGP_TEXT_MAX];
 	size_t n;
 
-	switch (bgp_frame_decode(data, len, BGP_MSG_EXT_MAX, &type, &n, &e)) {
+	switch (bgp_frame_decode(data, len, &type, &n, &e)) {
 	case BGP_FRAME_BAD:
 		bgp_notification_encode(&w, &e);
 		if (w.bad)

@@ -24,7 +24,7 @@ static void settle(struct bgp_router *r, usec_t now)
 	for (size_t i = 0; i < BGP_CONNS; i++) {
 		struct bgp_conn *c = &p->conn[i];
 
-		if (c->rx.len > BGP_MSG_EXT_MAX || c->tx.len > BGP_TX_LOW + 2 * BGP_MSG_EXT_MAX)
+		if (c->rx.len > BGP_MSG_MAX || c->tx.len > BGP_TX_LOW + 2 * BGP_MSG_MAX)
 			__builtin_trap();
 		if (c->want_close)
 			bgp_peer_closed(p, i);

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""AS path prepending and TTL security (RFC 5082) against FRR and BIRD."""
+"""Capabilities, link-local next hops, AS path prepending and TTL security (RFC 5082) against FRR and BIRD."""
+
+import json
+import socket
 
 import pytest
 
@@ -89,3 +92,41 @@ def test_router_denies_a_speaker_without_ttl_security(lab, kind):
         wait_for("a failure", lambda: matrix.probe.status(cell.name)["notifications_received"] or matrix.probe.status(cell.name)["notifications_sent"], 30)
         assert not matrix.router.route(cell.prefixes[0])
     assert dropped_for_ttl(matrix.remote_ns)
+
+
+@pytest.mark.parametrize("backend, codes", [("native", [1, 65]), ("frr", [1, 2, 65])])
+def test_capabilities_are_among_those_of_metallb(lab, backend, codes):
+    """MetalLB's native mode sends multiprotocol (1) and four-octet AS (65) in one optional parameter. FRR adds route refresh (2)."""
+    matrix, cell = lab(start=False)
+    with matrix.remote_ns.call(lambda: socket.create_server(("", 179))) as listener:
+        listener.settimeout(30)
+        matrix.probe.peers(cell.peer(), backend=backend)
+        with listener.accept()[0] as connection:
+            message = connection.recv(4096)
+    assert message[29:31] == bytes([2, len(message) - 31])
+    capabilities, found = message[31:], []
+    while capabilities:
+        found.append(capabilities[0])
+        capabilities = capabilities[2 + capabilities[1]:]
+    assert found == codes
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_link_local_next_hop_over_ipv4(lab, kind):
+    """Only a directly connected router can use that next hop."""
+    matrix, _ = lab(kind, [(session, "dual", "plain") for session in ("ebgp", "ibgp", "multihop")], start=False)
+    for link in json.loads(matrix.local_ns.run(["ip", "-json", "link"]).stdout):
+        matrix.local_ns.ip(f"address flush dev {link['ifname']} scope global to ::/0")
+    matrix.router.install_routes = True
+    matrix.router.start()
+    announce(matrix)
+    *direct, distant = matrix.cells
+    for cell in direct:
+        def gateway():
+            return matrix.remote_ns.run(["ip", "-6", "route", "show", cell.prefixes[1]]).stdout
+
+        wait_for("the route", lambda: f"via {matrix.local_ns.link_local(cell.interface)} dev {cell.interface}" in gateway(), 30)
+        matrix.local_ns.ip(f"address add {cell.local6}/64 dev {cell.interface} nodad")
+        wait_for("the global next hop", lambda: cell.local6 in (matrix.router.route(cell.prefixes[1]) or {}).get("next_hops", ()), 30)
+    matrix.router.wait_route(distant.prefixes[0])
+    assert not matrix.router.route(distant.prefixes[1]) and matrix.probe.status(distant.name)["announced"] == 1

@@ -202,13 +202,9 @@ static const struct {
 	{{1,
 	  3,
 	  1,
-	  {.multiprotocol = true,
-	   .families = BOTH_FAMILIES,
-	   .v4_over_v6 = true,
-	   .refresh = true,
-	   .extended_message = true}},
-	 MARKER "0037 01 04 0001 0003 00000001 1a 02 18 0104 00010001 0104 00020001 0200 0506 0001 "
-		"0001 0002 0600"},
+	  {.multiprotocol = true, .families = BOTH_FAMILIES, .v4_over_v6 = true, .refresh = true}},
+	 MARKER "0035 01 04 0001 0003 00000001 18 02 16 0104 00010001 0104 00020001 0200 0506 0001 "
+		"0001 0002"},
 	{{1,
 	  3,
 	  1,

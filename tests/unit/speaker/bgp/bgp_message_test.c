@@ -24,37 +24,34 @@ struct frame_case {
 	const char *name;
 	uint16_t len;
 	uint8_t type;
-	size_t have, max;
+	size_t have;
 	enum bgp_frame want;
 	uint8_t subcode;
 	const char *data; /* expected NOTIFICATION data */
 };
 
 static const struct frame_case frame_cases[] = {
-	{"empty", 19, 4, 0, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
-	{"part of a marker", 19, 4, 15, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
-	{"all but the type", 19, 4, 18, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
-	{"KEEPALIVE", 19, 4, 19, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"KEEPALIVE and more", 19, 4, 40, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"KEEPALIVE length 20", 20, 4, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
-	{"length 0", 0, 4, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0000"},
-	{"length 18", 18, 4, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0012"},
-	{"UPDATE length 22", 22, 2, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
-	{"UPDATE length 23", 23, 2, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"UPDATE length 4096, truncated", 4096, 2, 19, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
-	{"UPDATE length 4097", 4097, 2, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
-	{"extended UPDATE", 4097, 2, 19, BGP_MSG_EXT_MAX, BGP_FRAME_MORE, 0, ""},
-	{"extended UPDATE, longest", 65535, 2, 19, BGP_MSG_EXT_MAX, BGP_FRAME_MORE, 0, ""},
-	{"extended OPEN", 4097, 1, 19, BGP_MSG_EXT_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
-	{"OPEN length 28", 28, 1, 28, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "001c"},
-	{"OPEN length 29", 29, 1, 29, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"NOTIFICATION length 20", 20, 3, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
-	{"NOTIFICATION length 21", 21, 3, 21, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"ROUTE-REFRESH length 22", 22, 5, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
-	{"ROUTE-REFRESH length 23", 23, 5, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"type 0", 19, 0, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "00"},
-	{"type 6", 19, 6, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "06"},
-	{"type 255", 19, 255, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "ff"},
+	{"empty", 19, 4, 0, BGP_FRAME_MORE, 0, ""},
+	{"part of a marker", 19, 4, 15, BGP_FRAME_MORE, 0, ""},
+	{"all but the type", 19, 4, 18, BGP_FRAME_MORE, 0, ""},
+	{"KEEPALIVE", 19, 4, 19, BGP_FRAME_OK, 0, ""},
+	{"KEEPALIVE and more", 19, 4, 40, BGP_FRAME_OK, 0, ""},
+	{"KEEPALIVE length 20", 20, 4, 20, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
+	{"length 0", 0, 4, 19, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0000"},
+	{"length 18", 18, 4, 19, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0012"},
+	{"UPDATE length 22", 22, 2, 22, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
+	{"UPDATE length 23", 23, 2, 23, BGP_FRAME_OK, 0, ""},
+	{"UPDATE length 4096, truncated", 4096, 2, 19, BGP_FRAME_MORE, 0, ""},
+	{"UPDATE length 4097", 4097, 2, 19, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
+	{"OPEN length 28", 28, 1, 28, BGP_FRAME_BAD, BGP_HDR_LENGTH, "001c"},
+	{"OPEN length 29", 29, 1, 29, BGP_FRAME_OK, 0, ""},
+	{"NOTIFICATION length 20", 20, 3, 20, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
+	{"NOTIFICATION length 21", 21, 3, 21, BGP_FRAME_OK, 0, ""},
+	{"ROUTE-REFRESH length 22", 22, 5, 22, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
+	{"ROUTE-REFRESH length 23", 23, 5, 23, BGP_FRAME_OK, 0, ""},
+	{"type 0", 19, 0, 19, BGP_FRAME_BAD, BGP_HDR_TYPE, "00"},
+	{"type 6", 19, 6, 19, BGP_FRAME_BAD, BGP_HDR_TYPE, "06"},
+	{"type 255", 19, 255, 19, BGP_FRAME_BAD, BGP_HDR_TYPE, "ff"},
 };
 
 static void check_data(const char *name, const struct bgp_error *e, const char *hex)
@@ -79,7 +76,7 @@ static void test_headers(void **state)
 		data[16] = (uint8_t)(c->len >> 8);
 		data[17] = (uint8_t)c->len;
 		data[18] = c->type;
-		enum bgp_frame got = bgp_frame_decode(data, c->have, c->max, &type, &len, &e);
+		enum bgp_frame got = bgp_frame_decode(data, c->have, &type, &len, &e);
 
 		if (got != c->want)
 			fail_msg("%s: %d instead of %d", c->name, got, c->want);
@@ -102,8 +99,7 @@ static void test_marker(void **state)
 		memset(data, 0xFF, sizeof(data));
 		data[i] = 0x16;
 		/* The error is detected before the header is complete. */
-		assert_int_equal(bgp_frame_decode(data, i + 1, BGP_MSG_MAX, &type, &len, &e),
-				 BGP_FRAME_BAD);
+		assert_int_equal(bgp_frame_decode(data, i + 1, &type, &len, &e), BGP_FRAME_BAD);
 		assert_int_equal(e.code, BGP_ERR_HEADER);
 		assert_int_equal(e.subcode, BGP_HDR_SYNC);
 		assert_non_null(strstr(e.detail, "0x16"));

@@ -47,8 +47,8 @@ static void read_wire(struct fixture *w)
 	size_t len;
 	uint8_t type;
 
-	while (bgp_frame_decode((const uint8_t *)w->wire.data, w->wire.len, BGP_MSG_MAX, &type,
-				&len, &e) == BGP_FRAME_OK) {
+	while (bgp_frame_decode((const uint8_t *)w->wire.data, w->wire.len, &type, &len, &e) ==
+	       BGP_FRAME_OK) {
 		const uint8_t *body = (const uint8_t *)w->wire.data + BGP_HEADER_LEN;
 
 		if (w->trace.len)

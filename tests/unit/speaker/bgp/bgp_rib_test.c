@@ -48,8 +48,7 @@ static struct totals drain(struct bgp_rib *rib, usec_t now)
 		uint8_t type;
 		size_t len;
 
-		assert_int_equal(bgp_frame_decode(out, n, BGP_MSG_MAX, &type, &len, &e),
-				 BGP_FRAME_OK);
+		assert_int_equal(bgp_frame_decode(out, n, &type, &len, &e), BGP_FRAME_OK);
 		assert_int_equal(len, n);
 		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, false, &info);
 		assert_int_equal(info.action, BGP_UPDATE_OK);

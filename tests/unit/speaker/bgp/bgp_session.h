@@ -87,8 +87,7 @@ static inline void expect_sent(struct session *s, size_t conn, const char *want)
 	while (c->tx.len > 0) {
 		const uint8_t *m = (const uint8_t *)c->tx.data;
 
-		assert_int_equal(bgp_frame_decode(m, c->tx.len, BGP_MSG_MAX, &type, &len, &e),
-				 BGP_FRAME_OK);
+		assert_int_equal(bgp_frame_decode(m, c->tx.len, &type, &len, &e), BGP_FRAME_OK);
 		if (type == BGP_OPEN)
 			assert_true(bgp_open_decode(m + 19, len - 19, &s->sent_open, &e));
 		if (type == BGP_NOTIFICATION)

@@ -57,7 +57,7 @@ static void test_own_open(void **state)
 	restart(s);
 	connect_out(s);
 	assert_true(s->sent_open.asn == 65001 && s->sent_open.hold_s == 90);
-	assert_true(caps->families == BOTH_FAMILIES && caps->refresh && caps->extended_message);
+	assert_true(caps->families == BOTH_FAMILIES && !caps->refresh);
 	assert_true(caps->as4 && !caps->gr && !caps->v4_over_v6);
 
 	s->cfg.graceful_restart = true;
@@ -415,26 +415,9 @@ static void test_malformed_updates(void **state)
 	receive(s, 0, BGP_UPDATE, "0000 0000");
 	expect_sent(s, 0, "5/1 close");
 	expect_events(
-		s, "down: UPDATE: a prefix is malformed\nfailed: unexpected message in OpenSent\n");
-}
-
-/* A message of 4097 octets needs an established session with the extended message capability. */
-static void test_extended_messages(void **state)
-{
-	struct session *s = *state;
-	uint8_t update[4097] = {0};
-
-	hex_decode(MARKER "1001 02 0000 0fea d0 63 0fe6", update);
-	for (unsigned bits = 0; bits < 4; bits++) {
-		s->remote.caps.extended_message = bits & 1;
-		restart(s);
-		connect_out(s);
-		receive_open(s, 0);
-		if (bits & 2)
-			receive(s, 0, BGP_KEEPALIVE, "");
-		bgp_peer_recv(s->peer, 0, update, sizeof(update), s->now);
-		expect_sent(s, 0, bits == 3 ? "keepalive" : "keepalive 1/2 close");
-	}
+		s,
+		"down: UPDATE: a prefix is malformed\nfailed: unexpected message in OpenSent" SOURCE
+		"\n");
 }
 
 static void test_received_notifications(void **state)
@@ -606,7 +589,6 @@ int main(void)
 		SESSION_TEST(test_accept_rate_limit),
 		SESSION_TEST(test_route_refresh_is_rate_limited),
 		SESSION_TEST(test_malformed_updates),
-		SESSION_TEST(test_extended_messages),
 		SESSION_TEST(test_received_notifications),
 		SESSION_TEST(test_connection_errors),
 		SESSION_TEST(test_timeouts),

@@ -35,7 +35,6 @@ static const struct router_case cases[] = {
 			 .caps = {.multiprotocol = true,
 				  .families = BOTH,
 				  .refresh = true,
-				  .extended_message = true,
 				  .as4 = true,
 				  .asn4 = 65000,
 				  .gr = true,
@@ -95,7 +94,6 @@ static const struct router_case cases[] = {
 			 .caps = {.multiprotocol = true,
 				  .families = BOTH,
 				  .refresh = true,
-				  .extended_message = true,
 				  .as4 = true,
 				  .asn4 = 65000}},
 		.n_reach = 2,
@@ -137,7 +135,6 @@ static void check_open(const struct router_case *c, const uint8_t *body, size_t 
 	assert_int_equal(got.caps.families, want->caps.families);
 	assert_int_equal(got.caps.v4_over_v6, want->caps.v4_over_v6);
 	assert_int_equal(got.caps.refresh, want->caps.refresh);
-	assert_int_equal(got.caps.extended_message, want->caps.extended_message);
 	assert_int_equal(got.caps.as4, want->caps.as4);
 	assert_int_equal(got.caps.asn4, want->caps.asn4);
 	assert_int_equal(got.caps.gr, want->caps.gr);
@@ -182,9 +179,8 @@ static void check_message(const struct router_case *c, struct totals *f, const u
 	size_t len;
 
 	for (size_t cut = 0; cut < n; cut++)
-		assert_int_equal(bgp_frame_decode(data, cut, BGP_MSG_MAX, &type, &len, &e),
-				 BGP_FRAME_MORE);
-	assert_int_equal(bgp_frame_decode(data, n, BGP_MSG_MAX, &type, &len, &e), BGP_FRAME_OK);
+		assert_int_equal(bgp_frame_decode(data, cut, &type, &len, &e), BGP_FRAME_MORE);
+	assert_int_equal(bgp_frame_decode(data, n, &type, &len, &e), BGP_FRAME_OK);
 	assert_int_equal(len, n);
 	f->n_messages++;
 	len -= BGP_HEADER_LEN;
