@@ -239,6 +239,9 @@ struct bgp_session_status {
 	const char *last_error;
 	const char *ipv4_error, *ipv6_error; /* why routes of a configured family are not sent */
 };
+/* Separates the cause of a failed attempt from its source address in `last_error`. */
+#define BGP_ERROR_SOURCE "; source address "
+
 #define BGP_SESSION_ESTABLISHED "Established"
 #define BGP_SESSION_CONNECTING  "Connecting" /* The first attempt is in progress. */
 #define BGP_SESSION_DOWN        "Down"

@@ -149,7 +149,6 @@ static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 	bgp_rib_stop(&p->rib);
 	snprintf(p->down_reason, sizeof(p->down_reason), "%s", detail);
 	snprintf(p->last_error, sizeof(p->last_error), "%s", detail);
-	p->report_again_at = now + REPORT_INTERVAL;
 	bgp_peer_event(p, BGP_EVENT_DOWN, "%s", detail);
 }
 
@@ -160,6 +159,18 @@ void bgp_peer_attempt_failed(struct bgp_peer *p, const char *detail, usec_t now)
 	snprintf(p->last_error, sizeof(p->last_error), "%s", detail);
 	p->report_again_at = now + REPORT_INTERVAL;
 	bgp_peer_event(p, BGP_EVENT_FAILED, "%s", detail);
+}
+
+/* A router identifies its neighbors by their source addresses, which the kernel may choose. */
+static void connection_failed(struct bgp_peer *p, const struct bgp_conn *c, const char *reason,
+			      usec_t now)
+{
+	char detail[BGP_TEXT_MAX], ip[IP_STR_MAX];
+	int room = (int)(sizeof(detail) - sizeof(BGP_ERROR_SOURCE) - sizeof(ip));
+
+	snprintf(detail, sizeof(detail), "%.*s" BGP_ERROR_SOURCE "%s", room, reason,
+		 ip_format(&c->local.addr, ip));
+	bgp_peer_attempt_failed(p, c->local.addr.family == IP_NONE ? reason : detail, now);
 }
 
 static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
@@ -194,7 +205,7 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 	if (acts & BGP_ACT_DOWN)
 		session_down(p, reason ? reason : "closed", now);
 	else if ((acts & BGP_ACT_DROP) && reason && ev != BGP_EV_COLLISION_DUMP)
-		bgp_peer_attempt_failed(p, reason, now);
+		connection_failed(p, c, reason, now);
 	if (acts & BGP_ACT_NOTIFY)
 		send_notification(p, c);
 	if (acts & BGP_ACT_DROP) {

@@ -235,6 +235,8 @@ static int start_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 	sockaddr_set_scope(&ss, scope);
 	if (r == 0 && connect(fd, (struct sockaddr *)&ss, len) < 0 && errno != EINPROGRESS)
 		r = -errno;
+	if (r == 0) /* The kernel forgets the source address if the attempt fails. */
+		r = bgp_sock_local(b->links, fd, p, &p->conn[conn].local);
 	if (r < 0) {
 		close(fd);
 		return r;
@@ -245,6 +247,7 @@ static int start_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 
 void bgp_sock_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 {
+	p->conn[conn].local = (struct bgp_local){0};
 	int r = start_connect(b, p, conn);
 
 	p->conn[conn].want_connect = false;

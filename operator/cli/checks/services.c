@@ -11,6 +11,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/assigner.h"
 
+#define SOURCES_MAX 3 /* source addresses in one finding */
 /* Some routers start BFD only after BGP, and the BGPSession is written with a delay. */
 #define BFD_START_TIME (15 * USEC_PER_SEC)
 /* A router can reject a new speaker briefly, and frr-k8s needs about 10 s to hand over a session.
@@ -376,18 +377,34 @@ static enum severity down_severity(const struct checker *ck, const struct down_s
 	return cluster_health_node(&ck->cluster->health, down->node)->starting ? WAIT : BAD;
 }
 
+/* Reports the leading sessions that have the same peer and error. Returns their number. */
+static size_t report_down(struct checker *ck, const struct down_session *down, size_t max)
+{
+	_cleanup_(buf_fini) struct buf sources = {0};
+	size_t n, n_sources = 0;
+
+	for (n = 0; n < max && strcmp(down[n].peer, down->peer) == 0 &&
+		    strcmp(down[n].error, down->error) == 0;
+	     n++)
+		if (down[n].source && n_sources++ < SOURCES_MAX)
+			buf_printf(&sources, "%s%s", sources.len ? ", " : BGP_ERROR_SOURCE,
+				   down[n].source);
+	if (n_sources > SOURCES_MAX)
+		buf_printf(&sources, " and %zu more", n_sources - SOURCES_MAX);
+	for (const struct down_session *d = down; d < down + n; d++)
+		check_report_on(ck, ABOUT(.peer = d->peer, .node = d->node, .label = d->node),
+				down_severity(ck, d), session_fix(d->status),
+				"BGPPeer %s: session down on {}: %s%s", d->peer, d->error,
+				buf_str(&sources));
+	return n;
+}
+
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
 
-	for (size_t i = 0; i < cl->n_sessions; i++) {
-		const struct down_session *down = &cl->sessions[i];
-
-		check_report_on(ck,
-				ABOUT(.peer = down->peer, .node = down->node, .label = down->node),
-				down_severity(ck, down), session_fix(down->status),
-				"BGPPeer %s: session down on {}: %s", down->peer, down->error);
-	}
+	for (size_t i = 0; i < cl->n_sessions;)
+		i += report_down(ck, &cl->sessions[i], cl->n_sessions - i);
 	table_for_each (&cl->established, e) {
 		check_bfd(ck, e->value);
 		check_graceful_restart(ck, e->value);

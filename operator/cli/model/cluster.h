@@ -52,6 +52,7 @@ struct cluster_service {
 /* A BGP session that is not up. */
 struct down_session {
 	const char *peer, *node, *error;
+	const char *source; /* the source address of the failed attempt, or NULL */
 	const struct bgp_session_status *status;
 };
 

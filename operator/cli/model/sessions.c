@@ -74,10 +74,18 @@ static int session_cmp(const void *pa, const void *pb)
 
 static void session_add(struct cluster *cl, const struct bgp_session_status *status)
 {
+	char *error = arena_strdup(cl->arena,
+				   *status->last_error ? status->last_error : "not connected yet");
+	char *source = strstr(error, BGP_ERROR_SOURCE);
+
+	/* Without the address, the nodes that have the same error share one finding. */
+	if (source) {
+		*source = '\0';
+		source += strlen(BGP_ERROR_SOURCE);
+	}
 	ARRAY_GROW(cl->sessions, cl->n_sessions, cl->cap_sessions);
-	cl->sessions[cl->n_sessions++] = (struct down_session){
-		status->peer, status->node,
-		*status->last_error ? status->last_error : "not connected yet", status};
+	cl->sessions[cl->n_sessions++] =
+		(struct down_session){status->peer, status->node, error, source, status};
 }
 
 static void load_peer_errors(struct cluster *cl)

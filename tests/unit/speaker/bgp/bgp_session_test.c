@@ -49,6 +49,16 @@ static void test_status_and_counters(void **state)
 	assert_int_equal(bgp_router_deadline(&s->router), USEC_NEVER);
 }
 
+#define SOURCE "; source address 192.0.2.1"
+
+/* Checks the error of a connection that failed after the TCP handshake, or that there is none. */
+static void expect_error(struct session *s, const char *cause)
+{
+	_cleanup_free_ char *want = xasprintf("%s%s", cause, *cause ? SOURCE : "");
+
+	assert_string_equal(status(s).last_error, want);
+}
+
 static void test_own_open(void **state)
 {
 	struct session *s = *state;
@@ -144,7 +154,7 @@ static void test_open_checks(void **state)
 		connect_out(s);
 		receive_open(s, 0);
 		expect_sent(s, 0, cases[i].sent);
-		assert_string_equal(status(s).last_error, cases[i].error);
+		expect_error(s, cases[i].error);
 		assert_int_equal(s->peer->conn[0].fsm.notify.data_len, 0);
 	}
 }
@@ -450,7 +460,7 @@ static void test_received_notifications(void **state)
 		receive(s, 0, BGP_NOTIFICATION, cases[i][0]);
 		bgp_peer_disconnected(s->peer, 0, 0, s->now); /* does not replace the reason */
 		expect_sent(s, 0, "close");
-		assert_string_equal(status(s).last_error, cases[i][1]);
+		expect_error(s, cases[i][1]);
 	}
 	assert_string_equal(status(s).last_notification,
 			    "received Cease/Hard Reset (Hold Timer Expired)");
@@ -504,7 +514,7 @@ static void test_connection_errors(void **state)
 	bgp_peer_disconnected(s->peer, 0, ECONNRESET, s->now);
 	assert_string_equal(status(s).last_error,
 			    "192.0.2.2 closed the connection in state OpenSent: this node may not "
-			    "be configured as its neighbor");
+			    "be configured as its neighbor" SOURCE);
 	s->cfg.source = (struct ip){0};
 	restart(s);
 	fail_connection(s, EADDRNOTAVAIL);
@@ -534,11 +544,12 @@ static void test_timeouts(void **state)
 	restart(s);
 	connect_out(s);
 	expect_timeout(s, 60, "4/0 close",
-		       "failed: the peer sent no OPEN within 60 s" GTSM_OFF "\n");
+		       "failed: the peer sent no OPEN within 60 s" GTSM_OFF SOURCE "\n");
 	connect_out(s);
 	receive_open(s, 0);
 	expect_timeout(s, 90, "keepalive keepalive 4/0 close",
-		       "failed: the peer did not confirm the OPEN within 90 s" GTSM_OFF "\n");
+		       "failed: the peer did not confirm the OPEN within 90 s" GTSM_OFF SOURCE
+		       "\n");
 	establish(s);
 	expect_timeout(s, 90, "keepalive 4/0 close",
 		       "down: hold timer expired: no message from the peer for 90 s\n");
@@ -554,12 +565,13 @@ static void test_configured_keepalive_interval(void **state)
 	expect_sent(s, 0, "keepalive");
 }
 
-/* The reason for a lost session is not reported again until 30 minutes have passed. */
+/* The same error is not reported again until 30 minutes have passed. */
 static void test_repeated_errors(void **state)
 {
 	struct session *s = *state;
 
-	restart_established(s);
+	restart(s);
+	start_connecting(s);
 	usec_t down = s->now;
 
 	bgp_peer_disconnected(s->peer, 0, EACCES, s->now);
