@@ -182,6 +182,8 @@ static const char *node_checks(json_object *node)
 {
 	const char *checks = json_str_at(node, "health", "checks");
 
+	if (strcmp(checks, "off") == 0)
+		return "the optional node checks are off";
 	return strcmp(checks, "unavailable") == 0 ? "not checked" : checks;
 }
 
@@ -201,8 +203,9 @@ static const char *node_checks_skipped(json_object *node)
 }
 
 /*
- * Appends a line such as "nodes     2 Up, 1 Down", with `prefix` before each label. Items with an
- * empty label are not counted. Without a title, the line explains the previous one.
+ * Appends a line such as "nodes     2 Up, 1 Down", with `prefix` before each label. If `prefix` is
+ * NULL, the counts read "passing on 2 nodes". Items with an empty label are not counted. Without a
+ * title, the line explains the previous one.
  */
 static void add_counts(const char *title, const char *prefix, json_object *list,
 		       const char *(*label)(json_object *), struct buf *out)
@@ -220,7 +223,10 @@ static void add_counts(const char *title, const char *prefix, json_object *list,
 			if (strcmp(label(json_item(list, k)), name) == 0)
 				n++;
 		add_comma(&line);
-		buf_printf(&line, "%zu %s%s", n, prefix, name);
+		if (prefix)
+			buf_printf(&line, "%zu %s%s", n, prefix, name);
+		else
+			buf_printf(&line, "%s on %zu node%s", name, n, n == 1 ? "" : "s");
 	}
 	if (line.len == 0)
 		return;
@@ -242,7 +248,7 @@ static void add_components(json_object *status, const struct status_style *style
 	else
 		buf_add_str(out, "speakers  unknown\n");
 	add_counts("nodes", "", nodes, node_state, out);
-	add_counts("checks", "", nodes, node_checks, out);
+	add_counts("checks", NULL, nodes, node_checks, out);
 	add_counts("", "not passing: ", nodes, node_checks_problem, out);
 	add_counts("", "only in part; not checked: ", nodes, node_checks_skipped, out);
 	if (!*leader)
@@ -261,7 +267,7 @@ static bool is_older(json_object *announcement, json_object *other)
 	return strcmp(kube_json_str(announcement, "since"), kube_json_str(other, "since")) < 0;
 }
 
-/* Appends a summary such as "3 nodes to tor". Returns the oldest announcement, or NULL. */
+/* Appends a summary such as "3 nodes to BGP peer tor". Returns the oldest announcement, or NULL. */
 static json_object *describe_bgp(json_object *list, struct buf *out)
 {
 	const char *node = "";
@@ -287,9 +293,9 @@ static json_object *describe_bgp(json_object *list, struct buf *out)
 	else
 		buf_printf(out, "%zu nodes to ", n);
 	if (json_count(to) == 1)
-		buf_add_str(out, json_object_get_string(json_item(to, 0)));
+		buf_printf(out, "BGP peer %s", json_object_get_string(json_item(to, 0)));
 	else
-		buf_printf(out, "%zu peers", json_count(to));
+		buf_printf(out, "%zu BGP peers", json_count(to));
 	return oldest;
 }
 
@@ -318,7 +324,7 @@ static void describe_announcers(json_object *service, usec_t now, struct buf *by
 	if (json_flag(service, "hasProblem"))
 		buf_add_str(by, " (problem)");
 	if (now && json_flag(shown, "sinceOrEarlier"))
-		buf_add_char(age, '>');
+		buf_add_str(age, "at least ");
 	add_age(kube_json_str(shown, "since"), now, age);
 }
 

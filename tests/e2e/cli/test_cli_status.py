@@ -64,14 +64,14 @@ def test_node_that_cannot_forward(lab, request):
     first = lab.wait_single_owner(vip)
     request.addfinalizer(lambda: set_node_checks(lab.cluster, False))
     set_node_checks(lab.cluster, True)
-    wait_status_output(lab, 0, "nodes 3 Up", "checks 3 passing", f"{vip} {first.name}")
+    wait_status_output(lab, 0, "nodes 3 Up", "checks passing on 3 nodes", f"{vip} {first.name}")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:
         out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "1 failing")
         assert out.count("BAD ") == 1, out
     finally:
         first.ns.sysctls({"net.ipv4.ip_forward": 1})
-    wait_status_output(lab, 0, "nodes 3 Up", "checks 3 passing")
+    wait_status_output(lab, 0, "nodes 3 Up", "checks passing on 3 nodes")
     owner = lab.wait_single_owner(vip)
     assert owner is not first
     for command in (["why", service], ["plan", "--cluster"]):
@@ -137,12 +137,12 @@ def test_bgp_connection_refused(lab, router):
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)
-    out = wait_status_output(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to tor ")
+    out = wait_status_output(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to BGP peer tor ")
     assert "not announced" not in out and "(problem)" not in out
     code, out = status(cluster.kubeconfig, "why", f"{lab.namespace}/web")
     assert code == 0 and "is announced, but may have a problem WARN BGPPeer deaf: session down" in out, out
     cluster.api.delete("BGPPeer", "deaf", SYSTEM)
-    wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")
+    wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to BGP peer tor")
 
 
 def test_speaker_prints_its_status(lab):

@@ -108,7 +108,7 @@ cases:
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
-      a/web    198.51.100.1  n1            >10m
+      a/web    198.51.100.1  n1            at least 10m
 
   - id: service-created-after-the-upgrade
     exit: 0
@@ -273,8 +273,8 @@ cases:
       BGP       1 of 3 sessions up
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
-      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
-      a/web    198.51.100.1  n2 to tor     10m
+      SERVICE  ADDRESS       ANNOUNCED BY        SINCE
+      a/web    198.51.100.1  n2 to BGP peer tor  10m
 
       BGPPEER  NODE  SESSION      SINCE
       tor      n1    Down         60s
@@ -529,7 +529,7 @@ cases:
     text: |
       speakers  2 of 2 Ready
       nodes     2 Up
-      checks    2 passing
+      checks    passing on 2 nodes
       leader    controller-1
       version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
@@ -545,7 +545,7 @@ cases:
           - *n1-healthy
           - status: {health: {node: n2, state: Up, checks: {result: Unknown, message: no reply}, lastTransitionTime: "2025-12-31T23:00:00Z"}}
     names: ["WARN n2 is not checked"]
-    contains: "checks    1 passing, 1 not checked\n          1 not passing: no reply"
+    contains: "checks    passing on 1 node, not checked on 1 node\n          1 not passing: no reply"
   # n2 runs an eBPF proxy, so it cannot check the kube-proxy rules of n1.
   - id: checks-pass-in-part
     exit: 0
@@ -554,7 +554,7 @@ cases:
         items:
           - status: {health: {node: n1, state: Up, checks: {result: Passing, message: "IPv4 proxy check"}}}
           - status: {health: {node: n2, state: Up, checks: {result: Passing}}}
-    contains: "checks    2 passing\n          1 only in part; not checked: IPv4 proxy check\n"
+    contains: "checks    passing on 2 nodes\n          1 only in part; not checked: IPv4 proxy check\n"
     why: ["note canary: not checked on n1: IPv4 proxy check"]
   - id: checks-off
     exit: 0
@@ -564,7 +564,7 @@ cases:
         items:
           - status: {health: {node: n1, state: Up, checks: {result: Disabled}, lastTransitionTime: "2025-12-31T23:00:00Z"}}
           - status: {health: {node: n2, state: Up, checks: {result: Disabled}, lastTransitionTime: "2025-12-31T23:00:00Z"}}
-    names: ["checks 2 off"]
+    names: ["checks the optional node checks are off on 2 nodes"]
   - id: power-off
     exit: 1
     why: ["warning node-health: node n1 is Down"]
@@ -740,7 +740,7 @@ cases:
               peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z",
                        faults: [{type: APIUnreachable, message: stale}, {type: PodNetworkUnreachable, message: no pod network}]}]}}
     names: ["node n1 is Degraded: stale; no pod network", "Fix: check the CNI plugin"]
-    contains: "checks    1 failing"
+    contains: "checks    failing on 1 node"
   - id: state-of-a-later-version
     exit: 1
     problems: 1
@@ -1566,7 +1566,7 @@ cases:
         items:
           - &n1-session-down {metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Down, lastError: closed}}
           - &n2-session-up {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Established}}
-    contains: "n2 to tor     10m"
+    contains: "n2 to BGP peer tor  10m"
     why: ["warning bgp-sessions: BGPPeer tor: session down on n1"]
   - id: first-of-two-advertisements-has-all-peers
     exit: 1
@@ -1993,7 +1993,7 @@ cases:
   - id: one-node-cannot-write-its-frrconfiguration
     exit: 1
     facts: {<<: *unwritten, configurationstates: {items: [*unwritten1]}}
-    contains: n2 to tor
+    contains: n2 to BGP peer tor
     why: [note bgp-sessions, warning configuration]
   - id: advertisement-names-no-peer
     exit: 1
