@@ -174,6 +174,7 @@ class Demo(Steps):
         web = workloads.deployment("web")
         one_per_node = {"topologyKey": "kubernetes.io/hostname", "labelSelector": web["spec"]["selector"]}
         web["spec"]["template"]["spec"]["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [one_per_node]}}
+        web["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "GREETING", "value": "Hello from pod"}]
         self.cluster.api.create(web)
         self.cluster.wait_for(lambda: self.cluster.get("MetalLB", "metallb", SYSTEM), 60, "the MetalLB resource")
         wait_installed(self.cluster)

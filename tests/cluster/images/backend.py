@@ -8,7 +8,7 @@ GET /fill      an endless stream of data
 GET /download  8 KiB at 1 KiB per second (no HTTP header)
 GET /unready   makes /healthz return 503 until GET /ready
 
-With DRAIN_SECONDS in the environment, SIGTERM closes the listener, and open connections are served for that long.
+With GREETING in the environment, the reply to / is that text and the pod's name. With DRAIN_SECONDS, SIGTERM closes the listener, and open connections are served for that long.
 """
 
 import asyncio
@@ -32,6 +32,8 @@ def respond(path, peer):
         return response("200 OK", "ok\n") if healthy else response("503 Service Unavailable", "not now\n")
     if path in ("/ready", "/unready"):
         healthy = path == "/ready"
+    if "GREETING" in os.environ:
+        return response("200 OK", f"{os.environ['GREETING']} {socket.gethostname()}\n")
     return response("200 OK", f"{socket.gethostname()} {peer[0]} {peer[1]}\n")
 
 
