@@ -61,3 +61,10 @@
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{- /* "true" if the namespace has a pool already, as it does after a migration. */ -}}
+{{- define "metallb.hasPools" -}}
+{{- if .Capabilities.APIVersions.Has "metallb.io/v1beta1/IPAddressPool" }}
+{{- if dig "items" list (lookup "metallb.io/v1beta1" "IPAddressPool" .Release.Namespace "") }}true{{ end }}
+{{- end }}
+{{- end }}

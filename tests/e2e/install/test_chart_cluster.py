@@ -526,6 +526,7 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, installer, 
         assert_unsafe_upgrades_fail(cluster, before, installer, tmp_path)
         keep_frr_configurations(cluster, upgrade)
         cluster.wait_for(lambda: all_speakers_metallb_c(cluster), 90, "the migration")
+        assert "The existing IPAddressPools stay in use" in shell(cluster, f"{helm} get notes metallb -n {SYSTEM}")
         adopt_pool(cluster, helm, assigned)  # The rollback must keep a pool that has moved into the values.
         expire_first_revision(cluster, helm)
         assert_undisturbed()
