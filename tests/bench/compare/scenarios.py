@@ -161,7 +161,7 @@ def rollout(system, size):
     """Two rollouts of one pod behind a layer 2 Service with policy Local: to another node and back, because the election favors one of them.
 
     Each second, a client sends ten requests with a timeout of 5 s, and starts one download that lasts 8 s. With the hook, the pod sleeps for 5 s,
-    closes its listener, and finishes its downloads. Without it, the pod exits at once.
+    closes its listener, and finishes its downloads. Without it, the pod exits at once. A request is slow if it takes a second, as one does that loses its SYN.
     """
     variants = {"hook": {"lifecycle": {"preStop": {"sleep": {"seconds": 5}}}, "env": [{"name": "DRAIN_SECONDS", "value": "8"}]}, "no_hook": {}}
     results = {}
@@ -180,7 +180,8 @@ def rollout(system, size):
                     _roll_to(lab, name, node, container)
                 time.sleep(size.settle_s / 6)
             assert load.requests[-1].ok, "the Service did not recover"
-            results |= {f"{variant}_requests": len(load.failed()), f"{variant}_downloads": downloads.broken}
+            results |= {f"{variant}_requests": sum(not request.ok or request.seconds >= 1 for request in load.requests),
+                        f"{variant}_downloads": downloads.broken}
     return results
 
 
