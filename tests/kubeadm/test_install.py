@@ -183,14 +183,15 @@ def test_readme(admin, plain_router):
     def commands(heading):
         return [line.replace("sudo ", "") for line in docs.commands(README, heading)]
 
-    def provide_image(command):
-        subprocess.run(command, shell=True, cwd=admin.clone, check=True)
-        for node in admin.cluster.nodes:
+    def import_image(nodes):
+        for node in nodes:
             node.shell(load, cwd=admin.clone / "build")
 
+    (admin.bin / "kubectl-metallb").unlink()
     admin.clone = shutil.copytree(PROJECT, admin.home / "source", symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
-    build, load, *install = commands("Install")
-    provide_image(build)
+    build, load, *install, plugin = commands("Install")
+    subprocess.run(build, shell=True, cwd=admin.clone, check=True)
+    import_image(admin.cluster.nodes)
     for line in install:
         admin.run(line)
 
@@ -203,13 +204,26 @@ def test_readme(admin, plain_router):
         admin.run(commands("Configure")[0])
     assert " ".join(re.search(r"```text(.*?)```", docs.section(README, "Configure"), re.DOTALL)[1].split()) in str(rejection.value)
 
-    build, apply = commands("Upgrade")
-    provide_image(build)
+    build, apply, *wait = commands("Upgrade")
+    subprocess.run(build, shell=True, cwd=admin.clone, check=True)
     with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as requests:
         admin.run(apply)
-        admin.follow("how-to/upgrade", "Wait for the rollout")
+        # First no node has the image, so that no new operator starts. Then one node lacks it.
+        *others, last = admin.cluster.nodes
+        for nodes in [], others:
+            import_image(nodes)
+            admin.wait(lambda: not nodes or any(pod["spec"]["containers"][0]["image"] == build.split()[-1] for pod in admin.cluster.pods(SYSTEM, component="speaker")), "a new speaker")
+            with pytest.raises(CommandError, match="timed out"):
+                admin.run("; ".join(re.sub(r"--timeout=\w+", "--timeout=30s", line) for line in wait))
+            assert re.search("ErrImagePull|ImagePullBackOff", admin.run(f"kubectl -n {SYSTEM} get pods"))
+        import_image([last])
+        for line in wait:
+            admin.run(line)
     assert [pod["spec"]["containers"][0]["image"] for pod in admin.ready_speakers()] == [build.split()[-1]] * len(admin.cluster.nodes)
     assert requests.requests and not requests.failed()
+
+    subprocess.run(plugin.replace("/usr/local/bin", str(admin.bin)), shell=True, cwd=admin.clone, check=True)
+    assert L2_VIP in admin.run("kubectl metallb status")
 
 
 def test_attacks_fail_inside_the_speaker(admin):
