@@ -1566,6 +1566,24 @@ static void test_link_is_deleted_between_two_speakers(void **state)
 	assert_string_equal(rig.last_key, "veth1");
 }
 
+/* A restarting owner would lose its VIPs if a link seemed to be missing during the transfer. */
+static void test_old_links_remain_until_all_new_records_have_arrived(void **state)
+{
+	(void)state;
+	rig_start(1);
+	publish(A, RECORD_LINK, "eth1", "\1", 1);
+	status_publish(A, PHASE_NOT_READY, 0, 0);
+	A->association++;
+	A->head = 0;
+	struct heartbeat first_part = message_of(A);
+
+	first_part.head = 1;
+	first_part.flags = HEARTBEAT_REPLY;
+	deliver(A, &first_part);
+	assert_int_equal(A->last.ack_association, A->association);
+	assert_int_equal(health_record(node(A), RECORD_LINK, "eth1").p[0], 1);
+}
+
 static void test_own_records(void **state)
 {
 	char key[RECORD_MAX + 2] = {0};
@@ -1616,6 +1634,28 @@ static void test_records_are_retransmitted_until_the_timeout(void **state)
 	assert_true(A->last_records > 0);
 	run(MS);
 	assert_true(node(A)->state == NODE_DOWN && A->last_records == 0);
+}
+
+/* A speaker that shuts down replies for its VIPs until the successors' claims have arrived. */
+static void test_echo_reply_does_not_delay_records_for_a_stopping_speaker(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->echoes = true;
+	status_publish(A, PHASE_SHUTDOWN, 0, 0);
+	A->replies = false;
+	health_publish_key(rig.h, RECORD_CLAIM, "192.0.2.1", true);
+	run(MS);
+	for (int lost = 1; lost <= 3; lost++) {
+		tallies_reset();
+		run(POLL_INTERVAL(TIMEOUT));
+		assert_true(A->sent.direct == 1 && A->last_records > 0);
+	}
+	/* After the timeout, the speaker has exited. */
+	run(TIMEOUT);
+	tallies_reset();
+	run(3 * POLL_AFTER(TIMEOUT));
+	assert_sent(A, .direct = 3, .echoes = 3, .pings = 3);
 }
 
 static void test_compaction_sends_all_records_to_every_peer_at_once(void **state)
@@ -1864,8 +1904,10 @@ int main(void)
 		TEST(test_relay),
 		TEST(test_observer_sees_the_records_of_active_peers),
 		TEST(test_link_is_deleted_between_two_speakers),
+		TEST(test_old_links_remain_until_all_new_records_have_arrived),
 		TEST(test_own_records),
 		TEST(test_records_are_retransmitted_until_the_timeout),
+		TEST(test_echo_reply_does_not_delay_records_for_a_stopping_speaker),
 		TEST(test_compaction_sends_all_records_to_every_peer_at_once),
 		TEST(test_ring_order_is_fixed),
 		TEST(test_history_of_a_peer),
