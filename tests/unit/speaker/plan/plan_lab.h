@@ -36,6 +36,7 @@ struct lab {
 	struct cache *cache;
 	struct writer_fsm *statuses;
 	struct buf events;  /* The emitted Events, one "reason object: message" line each. */
+	unsigned frames;    /* sent by the responder, apart from replies */
 	bool statuses_fail; /* The list of ServiceL2Statuses is failing. */
 	usec_t now;
 };
@@ -108,7 +109,7 @@ static inline void run(struct lab *lab, usec_t time)
 		struct l2_frame frame;
 
 		while (responder_output(lab->responder, lab->now, &frame))
-			;
+			lab->frames++;
 		while (responder_probe_next(lab->responder, &result))
 			plan_handle_probe(lab->plan, &result, lab->now);
 		plan_tick(lab->plan, lab->now);
@@ -251,12 +252,12 @@ static inline bool replies_to_arp(struct lab *lab)
 }
 
 /*
- * Makes the lab's node the first node of a mesh of two. Before mesh_free(), set that node's
- * `health` to NULL.
+ * Makes the lab's node the first node of a mesh with these peers. Before mesh_free(), set that
+ * node's `health` to NULL.
  */
-static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
+static inline struct mesh *lab_join_peers(struct lab *lab, const char *const *peers, size_t n)
 {
-	struct mesh *m = mesh_new(2, 2, 4);
+	struct mesh *m = mesh_new(1 + n, 1 + n, 4);
 	struct mesh_node *self = &m->nodes[0];
 
 	lab->now = m->now;
@@ -266,12 +267,19 @@ static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
 	health_free(self->health);
 	self->health = plan_context(lab->plan)->health;
 	snprintf(self->name, sizeof(self->name), "node1");
-	snprintf(m->nodes[1].name, sizeof(m->nodes[1].name), "%s", peer);
+	for (size_t i = 1; i <= n; i++)
+		snprintf(m->nodes[i].name, sizeof(m->nodes[i].name), "%s", peers[i - 1]);
 	health_start(self->health, &self->addr, &self->keys, m->now);
 	run(lab, 10 * MS); /* The plan replaces the members when it first reads the pods. */
-	health_set_members(self->health, &m->members[1], 1, m->now);
-	mesh_restart(m, 1);
+	health_set_members(self->health, &m->members[1], n, m->now);
+	for (size_t i = 1; i <= n; i++)
+		mesh_restart(m, i);
 	return m;
+}
+
+static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
+{
+	return lab_join_peers(lab, &peer, 1);
 }
 
 static inline void run_with_peer(struct lab *lab, struct mesh *m, usec_t time)

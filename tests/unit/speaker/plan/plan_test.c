@@ -861,6 +861,61 @@ static void test_election_awaits_statuses(void **ctx)
 }
 
 /* Asserts that only the round of the node checks wakes the speaker. */
+/* Only gossip shows that the owner had a speaker. Its successor gets the full START_WAIT. */
+static void test_wait_for_an_unheard_owner_restarts_when_it_leaves(void **ctx)
+{
+	struct lab *lab = lab_start(false);
+	struct mesh *m = lab_join_mesh(lab, "node2");
+
+	(void)ctx;
+	m->nodes[1].stalled = true;
+	put(lab, API_NODE,
+	    "{'metadata':{'name':'node2'},'status':{'conditions':[{'type':'Ready','status':'True'}]"
+	    "}}");
+	put(lab, API_SERVICEL2STATUS, STATUS("l2-2", "node2", ""));
+	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
+	run_with_peer(lab, m, START_WAIT - S);
+	m->members[1].gossip = GOSSIP_LEFT;
+	health_set_members(m->nodes[0].health, &m->members[1], 1, lab->now);
+	run_with_peer(lab, m, START_WAIT - 100 * MS);
+	assert_false(replies_to_arp(lab));
+	run_with_peer(lab, m, 200 * MS);
+	assert_true(replies_to_arp(lab));
+	m->nodes[0].health = NULL;
+	mesh_free(m);
+	lab_free(lab);
+}
+
+/* The elections take several ticks. Meanwhile, other nodes may have taken the remaining VIPs. */
+static void test_excluded_node_does_not_announce_again(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	for (int i = 2; i < 250; i++) {
+		_cleanup_free_ char *slice =
+			xasprintf("{'metadata':{'namespace':'d','name':'s%d','labels':{"
+				  "'kubernetes.io/service-name':'s%d'}},'addressType':'IPv4',"
+				  "'endpoints':[{'addresses':['10.1.0.1'],'nodeName':'node1'}]}",
+				  i, i);
+		_cleanup_free_ char *service = xasprintf(
+			"{'metadata':{'namespace':'d','name':'s%d'},'spec':{'type':'LoadBalancer'},"
+			"'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.%d'}]}}}",
+			i, i);
+
+		put(lab, API_ENDPOINTSLICE, slice);
+		put(lab, API_SERVICE, service);
+	}
+	run(lab, 10 * S);
+	assert_true(lab->frames >= 249);
+	lab->frames = 0;
+	put(lab, API_NODE,
+	    "{'metadata':{'name':'node1','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}}}");
+	run(lab, S);
+	assert_int_equal(lab->frames, 0);
+	lab_free(lab);
+}
+
 static void assert_idle(struct lab *lab)
 {
 	unsigned wakeups = 0;
@@ -1262,6 +1317,8 @@ int main(void)
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
 		cmocka_unit_test(test_election_awaits_statuses),
+		cmocka_unit_test(test_wait_for_an_unheard_owner_restarts_when_it_leaves),
+		cmocka_unit_test(test_excluded_node_does_not_announce_again),
 		cmocka_unit_test(test_waiting_speaker_does_not_poll),
 		cmocka_unit_test(test_status_awaits_the_own_pod),
 		cmocka_unit_test(test_duplicate_owner),

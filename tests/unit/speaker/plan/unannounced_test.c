@@ -235,6 +235,36 @@ static void test_only_the_first_live_node_reports(void **ctx)
 	lab_free(lab);
 }
 
+/* The majority returns with an echo reply, which changes no node's state. */
+static void test_node_reports_once_it_regains_the_majority(void **ctx)
+{
+	struct lab *lab = lab_new();
+	struct mesh *m = lab_join_peers(lab, (const char *[]){"node0", "node2"}, 2);
+	const struct health *h = plan_context(lab->plan)->health;
+
+	(void)ctx;
+	put(lab, API_NODE,
+	    "{'metadata':{'name':'node0'},'status':{'conditions':[{'type':'Ready','status':'True'}]"
+	    "}}");
+	run_with_peer(lab, m, S);
+	m->nodes[1].off = m->nodes[2].stalled = true;
+	run_with_peer(lab, m, 20 * S);
+	m->nodes[2].off = true;
+	while (health_quorum(h) == QUORUM_MAJORITY)
+		run_with_peer(lab, m, 10 * MS);
+	put(lab, API_L2ADVERTISEMENT, CONFIG("l2", NOWHERE));
+	run_with_peer(lab, m, 20 * MS);
+	m->nodes[2].off = false;
+	usec_t returned_at = lab->now;
+
+	run_with_peer(lab, m, PAST_GRACE);
+	assert_true(health_find(h, "node2")->since < returned_at);
+	expect_warning(lab, "only BGPAdvertisements");
+	m->nodes[0].health = NULL;
+	mesh_free(m);
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -244,6 +274,7 @@ int main(void)
 		cmocka_unit_test(test_bgp_is_announced_once_a_session_carries_it),
 		cmocka_unit_test(test_sessions_of_a_peer),
 		cmocka_unit_test(test_only_the_first_live_node_reports),
+		cmocka_unit_test(test_node_reports_once_it_regains_the_majority),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
