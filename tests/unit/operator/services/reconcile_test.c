@@ -494,6 +494,31 @@ static void test_counters(void **ctx)
 	lab_free(lab);
 }
 
+/* A Service from an etcd backup needs no write, but its IP counts in the pool's status. */
+static void test_restored_service_is_counted(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_IPADDRESSPOOL,
+	    "{'metadata':{'namespace':'" NS
+	    "','name':'pool'},'spec':{'addresses':['192.0.2.1/32']},"
+	    "'status':{'assignedIPv4':0,'assignedIPv6':0,'availableIPv4':1,'availableIPv6':0}}");
+	mark_synced(lab);
+	run(lab, 3 * S);
+	assert_null(strstr(buf_str(&lab->other_requests), "pool "));
+	put(lab, API_SERVICE,
+	    "{'metadata':{'namespace':'d','name':'a','annotations':{"
+	    "'metallb.io/ip-allocated-from-pool':'pool'}},'spec':{" LB "},"
+	    "'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]},"
+	    "'conditions':[{'type':'" SERVICE_CONDITION_ALLOCATED "','status':'True',"
+	    "'reason':'Allocated','message':'192.0.2.1 from pool pool'}]}}");
+	run(lab, 3 * S);
+	expect(&lab->patches, "");
+	assert_non_null(strstr(buf_str(&lab->other_requests), "pool "));
+	lab_free(lab);
+}
+
 /* Events expire, but the fault lasts until the pool is repaired. */
 static void test_invalid_pool_event_repeats(void **ctx)
 {
@@ -700,6 +725,7 @@ int main(void)
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),
+		cmocka_unit_test(test_restored_service_is_counted),
 		cmocka_unit_test(test_invalid_pool_event_repeats),
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
