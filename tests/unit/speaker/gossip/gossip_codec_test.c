@@ -329,6 +329,28 @@ static void test_encrypt(void **state)
 	}
 }
 
+/* The version is not authenticated, so anyone can make a short message claim to have padding. */
+static void test_version_0_shorter_than_a_block(void **state)
+{
+	static const uint8_t zeros[GSP_NONCE_LEN];
+	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
+	_cleanup_(buf_fini) struct buf nonce = {0};
+	struct random_source random = {fixed_nonce, &nonce};
+	uint8_t plain[15];
+
+	(void)state;
+	buf_add(&nonce, zeros, sizeof(zeros));
+	memset(plain, 16, sizeof(plain));
+	for (size_t len = 0; len <= sizeof(plain); len++) {
+		_cleanup_(buf_fini) struct buf sealed = {0}, opened = {0};
+
+		assert_true(gsp_seal(ring.keys, 1, &random, plain, len, "", 0, &sealed));
+		sealed.data[0] = 0;
+		assert_string_equal(gsp_open(&ring, sealed.data, sealed.len, "", 0, &opened, NULL),
+				    "encrypted message is too short");
+	}
+}
+
 /*
  * Builds a test vector's plaintext, which is literal bytes, zeros, or the output of a linear
  * congruential generator ("lcg mod M, N bytes").
@@ -483,10 +505,15 @@ static int unload(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_messages), cmocka_unit_test(test_leniency),
-		cmocka_unit_test(test_encrypt),  cmocka_unit_test(test_lzw),
-		cmocka_unit_test(test_captured), cmocka_unit_test(test_key),
-		cmocka_unit_test(test_keyring),  cmocka_unit_test(test_hostile),
+		cmocka_unit_test(test_messages),
+		cmocka_unit_test(test_leniency),
+		cmocka_unit_test(test_encrypt),
+		cmocka_unit_test(test_version_0_shorter_than_a_block),
+		cmocka_unit_test(test_lzw),
+		cmocka_unit_test(test_captured),
+		cmocka_unit_test(test_key),
+		cmocka_unit_test(test_keyring),
+		cmocka_unit_test(test_hostile),
 	};
 
 	return cmocka_run_group_tests(tests, load, unload);

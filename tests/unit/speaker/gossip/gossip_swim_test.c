@@ -348,6 +348,21 @@ static void test_rules(void **state)
 	}
 }
 
+static void test_member_returns_with_a_new_ip(void **state)
+{
+	struct swim *s = engine();
+	struct ip moved = addr_of(3);
+	struct swim_member m;
+
+	(void)state;
+	deliver_alive(s, START, "b", 1, 2);
+	deliver_accusation(s, START, GSP_DEAD, "b", 1, "b");
+	deliver_alive(s, START, "b", 1, 3);
+	assert_true(swim_member_find(s, "b", &m));
+	assert_true(m.state == GSP_ST_ALIVE && ip_eq(&m.addr, &moved));
+	swim_free(s);
+}
+
 static void test_refuting_costs_health(void **state)
 {
 	struct swim *s = engine();
@@ -865,6 +880,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rules),
+		cmocka_unit_test(test_member_returns_with_a_new_ip),
 		cmocka_unit_test(test_refuting_costs_health),
 		cmocka_unit_test(test_bad_alives),
 		cmocka_unit_test(test_wrong_key),
