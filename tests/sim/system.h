@@ -151,6 +151,7 @@ struct host {
 	usec_t lease_renewed;
 	/* data path state */
 	enum nic_state nics[NETWORKS_MAX];
+	struct spare_link spare;
 	/* For eth0 and eth1: when the switch port starts to forward, or 0 if it is not waiting. */
 	usec_t forwards_at[2];
 	usec_t failed_at; /* when eth0 last stopped working */
@@ -194,6 +195,7 @@ struct sim {
 	/* How long a switch port stays blocked after its carrier returns, as with STP or LACP. */
 	usec_t forward_delay;
 	unsigned stalling; /* Nodes whose speakers often stall for up to SHORT_PAUSE. */
+	bool links_vary;   /* Each speaker starts with a new spare link. */
 	bool strict_arp;
 	bool arp_inspection;   /* The switches validate the sender MAC address of ARP packets. */
 	usec_t api_latency;    /* Added to the speakers' watch events, lists and reads. */

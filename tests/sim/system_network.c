@@ -14,6 +14,8 @@
 #define CLIENT_HOST 250
 /* Apart from its node IP, the addresses of node i have the last octet NODE_HOSTS + i. */
 #define NODE_HOSTS 211
+/* Plus spare_link.number: takes the place of the network in a spare link's ifindex and MAC. */
+#define SPARE_NETWORKS NETWORKS_MAX
 /* A neighbor entry that is being verified fails after three unanswered probes. */
 #define NEIGHBOR_FAILS_AFTER (3 * NEIGHBOR_RETRY)
 
@@ -80,21 +82,25 @@ bool nic_has_carrier(enum nic_state state)
 	return state != NIC_NO_CARRIER && state != NIC_ABSENT;
 }
 
-void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
-		  struct nl_event *address)
+static struct nl_event link_event(unsigned i, unsigned network, bool carrier)
 {
 	struct mac mac = nic_mac(i, network);
-
-	*link = (struct nl_event){
+	struct nl_event link = {
 		.type = NL_LINK_NEW,
 		.ifindex = FIRST_IFINDEX + network,
-		.flags = IFF_UP | IFF_BROADCAST,
+		.flags = IFF_UP | IFF_BROADCAST | (carrier ? IFF_LOWER_UP | IFF_RUNNING : 0),
 		.link_type = ARPHRD_ETHER,
 		.has_mac = true,
 	};
-	if (s->nodes[i].nics[network] != NIC_NO_CARRIER)
-		link->flags |= IFF_LOWER_UP | IFF_RUNNING;
-	memcpy(link->mac, mac.b, MAC_LEN);
+
+	memcpy(link.mac, mac.b, MAC_LEN);
+	return link;
+}
+
+void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
+		  struct nl_event *address)
+{
+	*link = link_event(i, network, s->nodes[i].nics[network] != NIC_NO_CARRIER);
 	snprintf(link->name, sizeof(link->name), network < 2 ? "eth%u" : "eth1.%u", network);
 	*address = (struct nl_event){
 		.type = NL_ADDR_NEW,
@@ -104,6 +110,40 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 	};
 	if (network > 0 && s->unnumbered >> i & 1)
 		address->prefix = 32;
+}
+
+bool spare_link_describe(const struct sim *s, unsigned i, struct nl_event *link,
+			 struct nl_event *address)
+{
+	const struct spare_link *spare = &s->nodes[i].spare;
+
+	*link = link_event(i, SPARE_NETWORKS + spare->number, true);
+	snprintf(link->name, sizeof(link->name), "spare%u", spare->number);
+	*address = (struct nl_event){
+		.type = NL_ADDR_NEW,
+		.ifindex = link->ifindex,
+		.ip = {IP_V4, {172, 16, (uint8_t)spare->subnet, (uint8_t)(NODE_HOSTS + i)}},
+		.prefix = 24,
+	};
+	return spare->number > 0;
+}
+
+void spare_link_replace(struct sim *s, unsigned i)
+{
+	struct spare_link *spare = &s->nodes[i].spare;
+
+	spare->number = rand_below(s, 4);
+	spare->subnet = rand_below(s, 3) == 0;
+	if (spare->number > 0)
+		sim_log(s, "node%u: has the link spare%u in subnet %u", i, spare->number,
+			spare->subnet);
+	else
+		sim_log(s, "node%u: has no spare link", i);
+}
+
+bool node_has_gateway(const struct sim *s, unsigned i)
+{
+	return s->nodes[i].spare.number > 0 && s->nodes[i].spare.subnet == 0;
 }
 
 bool neighbor_resolve(struct sim *s, unsigned from, unsigned to)
@@ -411,8 +451,12 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 
 void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data, size_t len)
 {
-	if (len < ETH_HLEN || len > ETH_FRAME_LEN || ifindex - FIRST_IFINDEX >= s->n_networks)
+	unsigned network = ifindex - FIRST_IFINDEX, spare = s->nodes[from].spare.number;
+
+	if (spare > 0 && network == SPARE_NETWORKS + spare)
+		return;
+	if (len < ETH_HLEN || len > ETH_FRAME_LEN || network >= s->n_networks)
 		fail(s, "node%u sent a frame of %zu bytes on interface %u", from, len, ifindex);
 	s->nodes[from].work.packets++;
-	transmit(s, from, ifindex - FIRST_IFINDEX, data, len);
+	transmit(s, from, network, data, len);
 }

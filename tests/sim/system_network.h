@@ -5,6 +5,7 @@
  *
  * Network 0 (eth0, 10.0.0.0/24) carries the node IPs, the pod network, BGP and the API connection.
  * Network 1 is eth1, 192.0.2.0/23. Network k > 1 is the VLAN eth1.k, 10.0.k.0/24.
+ * A node can also have a spare link, on which no frame reaches another node or the client.
  */
 #ifndef SIM_SYSTEM_NETWORK_H
 #define SIM_SYSTEM_NETWORK_H
@@ -20,6 +21,8 @@
 #define VIPS_MAX      16
 #define HEALTH_PORTS  32000 /* plus k: the healthCheckNodePort of Service s<k> */
 
+#define SPARE_GATEWAY "172.16.0.254" /* in the subnet 0 of the spare links */
+
 struct sim;
 struct nl_event;
 
@@ -32,6 +35,11 @@ enum nic_state {
 	NIC_DEAF,       /* The interface sends frames, but receives none. */
 	NIC_MUTE,       /* The interface receives frames, but sends none. */
 	NIC_ABSENT,     /* The node has no interface on the network. */
+};
+
+struct spare_link {
+	unsigned number; /* The link is named spare<number>. With 0, the node has none. */
+	unsigned subnet; /* 172.16.<subnet>.0/24 */
 };
 
 /*
@@ -53,6 +61,13 @@ unsigned network_of(const struct sim *s, const struct ip *ip);
 /* Fills in the netlink messages that describe an interface of node i. */
 void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
 		  struct nl_event *address);
+/* Like nic_describe(), for the spare link. Returns false if node i has none. */
+bool spare_link_describe(const struct sim *s, unsigned i, struct nl_event *link,
+			 struct nl_event *address);
+/* Gives node i a random spare link, or none. Call only while the node has no speaker. */
+void spare_link_replace(struct sim *s, unsigned i);
+/* Returns whether node i has a link in the subnet of SPARE_GATEWAY. */
+bool node_has_gateway(const struct sim *s, unsigned i);
 /* Sets the state of eth0 on node i. The API server is reachable only while eth0 is up. */
 void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state);
 /* Sets the state of eth1 and all its VLANs on node i. */

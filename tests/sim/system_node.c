@@ -626,6 +626,10 @@ static void links_sync(struct sim *s, unsigned i, unsigned first, unsigned end)
 		if (down || !nic_has_carrier(s->nodes[i].nics[network]))
 			responder_link_del(p->responder, link.ifindex);
 	}
+	if (spare_link_describe(s, i, &link, &address)) {
+		links_apply(p->links, &link);
+		links_apply(p->links, &address);
+	}
 	links_dump_end(p->links);
 	for (size_t pos = 0; links_usable_next(p->links, &pos, &usable);)
 		responder_link_set(p->responder, &usable, s->now);
@@ -709,6 +713,8 @@ void node_start(struct sim *s, unsigned i)
 	struct host *n = &s->nodes[i];
 
 	sim_log(s, "node%u: the speaker starts", i);
+	if (s->links_vary)
+		spare_link_replace(s, i);
 	if (n->switch_version)
 		version_swap(n);
 	if (n->deleted) {

@@ -2,12 +2,14 @@
 /*
  * Injects random, overlapping faults into a cluster: speaker crashes, stalls and restarts, power
  * loss, partitions, blocked ports, API server outages, gossip key rotation, invalid objects, and
- * changes to labels, endpoints and Services. Invariants:
+ * changes to labels, endpoints and Services. A new speaker can have other links, subnets and
+ * return gateways than its predecessor. Invariants:
  * 1. Every servable VIP has exactly one owner, except for a bounded time after a fault.
  * 2. An invalid object does not affect other objects.
  * 3. After convergence, status objects, Events and plans agree with the ARP replies.
  * 4. A new speaker starts announcing promptly once it reaches the API server.
  * 5. At rest, an update without new input changes no owner and starts no timer.
+ * 6. After convergence, a VIP's owner has its return gateway if any eligible node has.
  *
  * While faults overlap, the owner need not be the best node; it must deliver once they have ended.
  * Single faults have tighter bounds; see `single_faults`. Neither they nor the link faults of
@@ -30,6 +32,7 @@
 #define SERVICES        5
 #define ADDRESSES       (SERVICES + 1) /* Service s0 has a second IP from another pool. */
 #define SECOND_IP       256            /* address(SECOND_IP) is 192.0.3.1. */
+#define ROUTED          4              /* The pool of this Service can have a return gateway. */
 #define FAULTS          7
 #define START           (10 * S) /* time for all speakers to start */
 #define SAMPLE_INTERVAL (20 * MS)
@@ -50,6 +53,8 @@ struct testbed {
 	unsigned owners[ADDRESSES];
 	unsigned healthy_owners[ADDRESSES]; /* Each VIP's owner, unless it gets the single fault. */
 	bool partial;                       /* The run includes partial node failures. */
+	bool gateway;                       /* The pool of ROUTED has a return gateway. */
+	unsigned lacked_gateway;            /* Nodes that have been without that gateway. */
 	bool excluded[NODES_MAX];
 	bool exists[SERVICES];
 	/*
@@ -185,6 +190,12 @@ static bool has_single_owner(const struct testbed *t, unsigned a)
 static void moves_check(struct testbed *t, unsigned a)
 {
 	t->owners[a] |= vip_owners(&t->s, 0, number_of(a));
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (t->gateway && !node_has_gateway(&t->s, i))
+			t->lacked_gateway |= 1u << i;
+	/* A node that loses or gains the gateway can cause a move, and preemption can follow. */
+	if (a == ROUTED && t->owners[a] & t->lacked_gateway)
+		return;
 	for (unsigned i = 0; i < t->s.n; i++)
 		if (t->s.nodes[i].lapsed)
 			t->owners[a] &= ~(1u << i);
@@ -376,6 +387,18 @@ static void event_check(struct testbed *t, unsigned k)
 		     t->confirmed_event_node[k] - 1, k);
 }
 
+static void gateway_check(struct testbed *t)
+{
+	unsigned suitable = 0;
+
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (can_serve(t, i, ROUTED) && node_has_gateway(&t->s, i))
+			suitable |= 1u << i;
+	if (suitable && !(all_owners(&t->s, ROUTED) & suitable))
+		fail(&t->s, "the owner of s%d has no return gateway, but the nodes %#x have",
+		     ROUTED, suitable);
+}
+
 /* Valid BGPPeers must have sessions regardless of invalid ones. */
 static void peers_check(struct testbed *t)
 {
@@ -440,10 +463,14 @@ static void objects_make(struct testbed *t)
 
 	api_putf(s, API_IPADDRESSPOOL,
 		 "{'metadata':{'namespace':'" NS "','name':'pool'},'spec':{'addresses':["
-		 "'192.0.2.0/24']}}");
+		 "'192.0.2.1-192.0.2.4']}}");
 	api_putf(s, API_IPADDRESSPOOL,
 		 "{'metadata':{'namespace':'" NS "','name':'other'},'spec':{'addresses':["
 		 "'192.0.3.1/32']}}");
+	api_putf(s, API_IPADDRESSPOOL,
+		 "{'metadata':{'namespace':'" NS "','name':'routed'},'spec':{'addresses':["
+		 "'192.0.2.5/32']%s}}",
+		 t->gateway ? ",'returnGateways':['" SPARE_GATEWAY "']" : "");
 	api_putf(s, API_L2ADVERTISEMENT,
 		 "{'metadata':{'namespace':'" NS "','name':'all'},'spec':{}}");
 	api_putf(s, API_BGPADVERTISEMENT,
@@ -782,6 +809,7 @@ static struct testbed *testbed_new(unsigned seed, bool trace)
 	t->sample_interval = SAMPLE_INTERVAL;
 	sim_init(&t->s, seed, 2);
 	t->s.trace = trace;
+	t->s.links_vary = true;
 	t->s.secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
 	return t;
 }
@@ -800,6 +828,7 @@ static void testbed_start(struct testbed *t)
 	for (unsigned i = 0; i < s->n; i++) {
 		t->pods[i] = i < 2 || rand_below(s, 2);
 		node_init(s, i, !t->mixed || rand_below(s, 2));
+		s->nodes[i].opt.data_plane = t->gateway;
 		if (t->restart_grace)
 			s->nodes[i].opt.graceful_restart_time = t->restart_grace;
 	}
@@ -830,6 +859,7 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 	t->restarts_only = !t->mixed && rand_below(s, 5) == 0;
 	t->n_peers = rand_below(s, 3);
 	t->partial = seed % 3 == 0 && !t->mixed && !t->restarts_only;
+	t->gateway = !t->mixed && rand_below(s, 4); /* MetalLB's algorithm ignores gateways. */
 	if (t->partial) {
 		s->n_networks = 2;
 		s->strict_arp = rand_below(s, 2);
@@ -859,6 +889,8 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 		event_check(t, k);
 	}
 	peers_check(t);
+	if (t->gateway && t->exists[ROUTED])
+		gateway_check(t);
 	for (unsigned a = 0; a < ADDRESSES; a++)
 		if (is_misplaced(t, a))
 			fail(s, "the owner of s%u cannot deliver, but another node can",
