@@ -101,12 +101,14 @@ class FaultProxy:
     # TCP layer.
 
     async def _accept(self, reader, writer):
+        self._writers.add(writer)  # before the first await, so that a change of the rules cuts this connection too
         try:
             if self.rules:
                 upstream = await asyncio.open_unix_connection(self.config["inner"])
             else:
                 upstream = await asyncio.open_connection(*self.config["upstream"])
         except OSError:
+            self._writers.remove(writer)
             writer.transport.abort()
             return
         pair = {writer, upstream[1]}
