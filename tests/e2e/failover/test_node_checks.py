@@ -200,7 +200,7 @@ def test_checkers_translate_node_ports(testbed):
             # The pod check works, and the administrator cannot change the translation, so nothing is wrong.
             testbed.wait(lambda: str(json.loads(testbed.plugin("status", "-o", "json")[1])["nodes"]).count("translates NodePorts") == 3,
                      "the end of the proxy checks", 30)
-            for command, expected in (("status", r"^checks +3 passing\s+3 only in part; not checked: IPv4 proxy check"),
+            for command, expected in (("status", r"^checks +passing on 3 nodes\s+3 only in part; not checked: IPv4 proxy check"),
                                       ("doctor", r"^note .* not checked on .*: IPv4 proxy check.*\nok .* 3 nodes pass their peers' checks")):
                 code, output = testbed.plugin(command)
                 assert code == 0 and re.search(expected, output, re.M) and not re.search(r"not passing|^WARN.*check", output, re.M), output

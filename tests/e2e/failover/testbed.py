@@ -285,7 +285,7 @@ class FailoverTestbed:
         return {path: set(nodes) for path, nodes in owners.items()}
 
     def wait_nodes_pass(self):
-        summary = rf"^nodes +3 Up\nchecks +3 {'passing' if self.checks else 'off'}$"
+        summary = rf"^nodes +3 Up\nchecks +{'passing' if self.checks else 'the optional node checks are off'} on 3 nodes$"
         self.wait_plugin("status", lambda _, output: re.search(summary, output, re.M), 90)
 
     def wait_healthy(self):
