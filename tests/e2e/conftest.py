@@ -12,6 +12,8 @@ from tests.e2e.failover.testbed import create as create_testbed
 from tests.e2e.lab import Lab, clean_up, install
 from tests.support import sanitizers
 
+# Only `hack/test sanitizers` runs this file, by naming it.
+collect_ignore = ["failover/test_random_faults.py"]
 # The extended run covers the main path of each feature. The other files get the pytest marker "full".
 EXTENDED_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_keep_connections.py", "test_docs_pages.py",
@@ -24,7 +26,7 @@ EXTENDED_RUN = {
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """
-    migration_traffic migration_frr_k8s shared_writes switches admission_policies version_skew cli_probe node_checks failover_no_move failover
+    random_faults migration_traffic migration_frr_k8s shared_writes switches admission_policies version_skew cli_probe node_checks failover_no_move failover
     failover_data_plane cli_rollouts reinstall long_uptime return_gateway chart_cluster keep_connections api_faults webhook_lifecycle
     layer2_keys layer2_split_brain layer2_firewall bgp_engine_conflicts bgp_conflicts layer2_connections lifecycle_settings bgp_frrk8s
     lifecycle_migration cli_diagnostics layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker

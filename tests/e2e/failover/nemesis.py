@@ -13,7 +13,7 @@ from tests.e2e.lab import SYSTEM
 
 
 @contextlib.contextmanager
-def _stopped(send):
+def stopped(send):
     send(signal.SIGSTOP)
     try:
         yield
@@ -23,7 +23,7 @@ def _stopped(send):
 
 def _hang_speaker(testbed, node):
     speaker = testbed.lab.speaker(node.name)
-    return _stopped(lambda number: testbed.cluster.signal_container(speaker, number))
+    return stopped(lambda number: testbed.cluster.signal_container(speaker, number))
 
 
 def _once(action):
@@ -81,10 +81,10 @@ def run_round(testbed, paths, faults, seconds, hang_api):
                 stack.enter_context(FAULTS[name](testbed, node))
                 time.sleep(0.4)
             if hang_api:
-                stack.enter_context(_stopped(lambda number: testbed.cluster.control_plane.signal("kube-apiserver", number)))
+                stack.enter_context(stopped(lambda number: testbed.cluster.control_plane.signal("kube-apiserver", number)))
             time.sleep(seconds)
         start = time.monotonic()
-        _wait_recovered(testbed, paths)
+        wait_recovered(testbed, paths)
         recovery_s = time.monotonic() - start
     return recovery_s, {
         (path.name, number): item.broken.get(number)
@@ -94,7 +94,7 @@ def run_round(testbed, paths, faults, seconds, hang_api):
     }
 
 
-def _wait_recovered(testbed, paths):
+def wait_recovered(testbed, paths):
     def rules_restored(node):
         return not bypasses(node) and "ip metallb-vips" in node.ns.run(["nft", "list", "tables"]).stdout
 
