@@ -130,9 +130,10 @@ struct host {
 	unsigned slowdown;
 	bool terminating, deleted;
 	usec_t present_at; /* when a speaker last ran that its peers can have heard */
+	usec_t crashed_at; /* when a speaker last exited without a SIGTERM */
 	/*
-	 * No speaker ran for more than START_WAIT without a SIGTERM before, and none has been ready
-	 * since. The node may therefore lose its layer 2 VIPs.
+	 * No speaker ran for more than START_WAIT without an announced restart, and none has been
+	 * ready since. The node may therefore lose its layer 2 VIPs.
 	 */
 	bool lapsed;
 	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */

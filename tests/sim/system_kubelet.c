@@ -120,12 +120,21 @@ static bool has_been_heard(const struct sim *s, const struct host *n)
 	return s->now - n->started >= n->opt.heartbeat_timeout;
 }
 
+/* A peer that saw a speaker crash keeps counting from that crash until it hears a successor. */
+static bool restart_is_announced(const struct sim *s, const struct host *n)
+{
+	for (unsigned i = 0; i < s->n && n->present_at <= n->crashed_at; i++)
+		if (s->nodes[i].speaker && s->nodes[i].started < n->crashed_at)
+			return false;
+	return n->terminating;
+}
+
 static void presence_tick(struct sim *s, unsigned i)
 {
 	struct host *n = &s->nodes[i];
 
 	if (!node_is_running(s, i))
-		n->lapsed |= !n->terminating && s->now - n->present_at > START_WAIT;
+		n->lapsed |= !restart_is_announced(s, n) && s->now - n->present_at > START_WAIT;
 	else if (has_been_heard(s, n))
 		n->present_at = s->now;
 	if (n->lapsed && node_has_planned(s, i))

@@ -781,6 +781,8 @@ void node_crash(struct sim *s, unsigned i)
 		return;
 	sim_log(s, "node%u: the speaker exits", i);
 	s->nodes[i].speaker = NULL;
+	if (!s->nodes[i].terminating)
+		s->nodes[i].crashed_at = s->now;
 	s->nodes[i].start_at = s->now + rand_between(s, 300 * MS, 5 * S);
 	writer_fsm_free(p->status_writer);
 	plan_free(p->plan);
