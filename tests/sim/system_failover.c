@@ -302,6 +302,15 @@ void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
 	}
 }
 
+void speaker_replace_unready(struct trial *t)
+{
+	node_terminate(&t->s, t->victim, true);
+	speaker_await_exit(t, t->victim);
+	trial_observe(t, 100 * MS);
+	api_set_unreachable(&t->s, t->victim, true);
+	node_start(&t->s, t->victim);
+}
+
 void application_down(struct trial *t)
 {
 	for (unsigned k = 0; k < SVC_COUNT; k++) {

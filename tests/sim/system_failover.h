@@ -115,6 +115,8 @@ void pods_distribute(struct trial *t);
 void speaker_await_exit(struct trial *t, unsigned i);
 /* Runs until node i has a Ready speaker other than `old_incarnation`. Fails after 30 s. */
 void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation);
+/* Replaces the victim's speaker with one that cannot reach the API server, and so is not ready. */
+void speaker_replace_unready(struct trial *t);
 /* Makes all applications fail, and checks that nothing moves for 30 s. */
 void application_down(struct trial *t);
 /* Returns the nodes whose endpoints the data plane of node i avoids. Node i must have a speaker. */

@@ -11,6 +11,7 @@
 #define POWER_GOAL      (650 * MS)
 #define LINK_GOAL       S
 #define DEAF_GOAL       S
+#define ISOLATION_GOAL  (2 * S)
 #define DATA_PATH_GOAL  (5 * S)
 #define PAIR_GOAL       (6 * S)
 #define RETURN_GOAL     (5 * S)
@@ -337,6 +338,15 @@ static void containers_killed_during_start(struct trial *t)
 {
 	successor_stuck(t);
 	containers_killed(t);
+}
+
+/* Heartbeats take the fallback paths, so the peers also ping the victim, whose kernel replies. */
+static void containers_killed_during_start_no_udp(struct trial *t)
+{
+	memset(t->s.closed[HEARTBEAT_UDP], true, sizeof(t->s.closed[HEARTBEAT_UDP]));
+	expect_served(t, 3 * S);
+	containers_killed_during_start(t);
+	memset(t->s.closed, false, sizeof(t->s.closed));
 }
 
 /* The victim's speaker announces a restart, and its successor does not start. */
@@ -764,6 +774,19 @@ static void isolation_heals(struct trial *t)
 	expect_served(t, BRIEFLY);
 }
 
+/* An isolated speaker never becomes ready, so it must report the fault before that. */
+static void isolated_during_start(struct trial *t)
+{
+	pods_distribute(t);
+	speaker_replace_unready(t);
+	expect_served(t, S);
+	cluster_nic_set(&t->s, t->victim, NIC_BLACK_HOLE);
+	expect_recovery(t, ISOLATION_GOAL, 0);
+	if (trial_owner(t, SVC_MAIN) == t->victim)
+		fail(&t->s, "node%u is isolated and keeps the VIP", t->victim);
+	expect_served(t, BRIEFLY);
+}
+
 static void deaf_owner(struct trial *t)
 {
 	pods_distribute(t);
@@ -1033,6 +1056,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"runtime-dead-no-api", runtime_dead_no_api},
 	{"containers-killed", containers_killed},
 	{"containers-killed-during-start", containers_killed_during_start},
+	{"containers-killed-during-start-no-udp", containers_killed_during_start_no_udp},
 	{"successor-missing", successor_never_starts},
 	{"upgrade-stalls", upgrade_stalls},
 	{"no-forwarding", no_forwarding, .checks = CHECKS_ON},
@@ -1067,6 +1091,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"peer-mute", peer_mute, .networks = 2},
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
+	{"isolated-during-start", isolated_during_start, .networks = 2, .min_nodes = 3},
 	{"deaf-owner", deaf_owner, .networks = 1},
 	{"heartbeats-blocked", heartbeats_blocked},
 	{"labels-throttled", labels_throttled, .networks = 1},
