@@ -158,13 +158,13 @@ enum crd_action crd_plan(struct json_object *live, struct json_object *desired_j
 	if (has_more(live, desired_json) && !has_more(desired_json, live))
 		return CRD_NEWER;
 	o = copy_of(live);
-	spec = kube_json_get(o, "spec");
+	spec = json_child(o, "spec", "{}");
 	json_set(spec, "{'names':%p, 'versions':%p}", copy_of(names),
 		 merge_versions(live, desired_json));
 	json_object_object_del(spec, "preserveUnknownFields"); /* absent means false */
 	if (json_object_equal(o, live))
 		return CRD_CURRENT;
-	json_object_object_del(kube_json_get(o, "metadata"), "managedFields");
+	json_object_object_del(json_child(o, "metadata", "{}"), "managedFields");
 	*update = json_object_get(o);
 	return CRD_WRITE;
 }

@@ -334,6 +334,9 @@ static void test_crds(void **state)
 		 CRD(VERSION("v1", "a: {maximum: 2}, z: {}, " LIST("b: {}, z: {}")), "")},
 		{CRD(VERSION("v1", "list: {type: object, properties: {z: {}}}"), ""), CRD_WRITE,
 		 CRD(OURS, "")},
+		/* A response that is no CRD must not crash the operator. */
+		{"{}", CRD_WRITE,
+		 "{metadata: {}, spec: {names: {plural: xs}, versions: [" OURS "]}}"},
 		/* An upgrade keeps an unknown version only if it is in storedVersions. */
 		{CRD("{name: v0, storage: true}, {name: v2}", STORED), CRD_WRITE,
 		 CRD(OURS ", {name: v0, storage: false}", STORED)},
