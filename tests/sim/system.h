@@ -130,6 +130,7 @@ struct host {
 	unsigned slowdown;
 	bool terminating, deleted;
 	usec_t present_at; /* when a speaker last ran that its peers can have heard */
+	unsigned met;      /* bit i: this speaker has run at the same time as one of node i */
 	usec_t crashed_at; /* when a speaker last exited without a SIGTERM */
 	/*
 	 * No speaker ran for more than START_WAIT without an announced restart, and none has been
@@ -329,6 +330,11 @@ void node_power(struct sim *s, unsigned i, bool on);
 void nodes_tick(struct sim *s); /* Runs the work that is due on each node. */
 /* Returns the time at which nodes_tick() must next run. */
 usec_t nodes_deadline(const struct sim *s);
+/*
+ * Reports whether no peer's speaker has ever run at the same time as one of node i, although one
+ * has waited for START_WAIT. The node's VIPs then have a cold start, unless it announced a restart.
+ */
+bool node_is_forgotten(const struct sim *s, unsigned i);
 /* Makes each kubelet mount the changed gossip Secret at a random time within `jitter`. */
 void secret_change(struct sim *s, usec_t jitter);
 /* Writes the Pod object of the speaker on node i. */

@@ -129,6 +129,20 @@ static bool restart_is_announced(const struct sim *s, const struct host *n)
 	return n->terminating;
 }
 
+bool node_is_forgotten(const struct sim *s, unsigned i)
+{
+	bool waited = false;
+
+	for (const struct host *peer = s->nodes; peer < s->nodes + s->n; peer++) {
+		if (!peer->speaker || peer == &s->nodes[i])
+			continue;
+		if (peer->met >> i & 1)
+			return false;
+		waited |= s->now - peer->started > START_WAIT;
+	}
+	return waited && !restart_is_announced(s, &s->nodes[i]);
+}
+
 static void presence_tick(struct sim *s, unsigned i)
 {
 	struct host *n = &s->nodes[i];
@@ -137,6 +151,9 @@ static void presence_tick(struct sim *s, unsigned i)
 		n->lapsed |= !restart_is_announced(s, n) && s->now - n->present_at > START_WAIT;
 	else if (has_been_heard(s, n))
 		n->present_at = s->now;
+	for (unsigned k = 0; k < s->n; k++)
+		if (node_is_running(s, i) && node_is_running(s, k))
+			n->met |= 1u << k;
 	if (n->lapsed && node_has_planned(s, i))
 		n->lapsed = false;
 }

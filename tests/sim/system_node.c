@@ -726,6 +726,7 @@ void node_start(struct sim *s, unsigned i)
 	n->incarnation++;
 	n->terminating = false;
 	n->started = s->now;
+	n->met = 0;
 	n->stalled_until = 0;
 	memset(n->last_event_at, 0, sizeof(n->last_event_at));
 	p->sim = s;

@@ -51,6 +51,7 @@ struct testbed {
 	bool restarts_only;   /* Speakers only restart or stall, so no VIP may move. */
 	/* If restarts_only is set: a bitmask of all nodes that have owned each VIP. */
 	unsigned owners[ADDRESSES];
+	bool cold_start[ADDRESSES];         /* See node_is_forgotten(). */
 	unsigned healthy_owners[ADDRESSES]; /* Each VIP's owner, unless it gets the single fault. */
 	bool partial;                       /* The run includes partial node failures. */
 	bool gateway;                       /* The pool of ROUTED has a return gateway. */
@@ -197,9 +198,12 @@ static void moves_check(struct testbed *t, unsigned a)
 	if (a == ROUTED && t->owners[a] & t->lacked_gateway)
 		return;
 	for (unsigned i = 0; i < t->s.n; i++)
+		if (t->owners[a] == 1u << i && node_is_forgotten(&t->s, i))
+			t->cold_start[a] = true;
+	for (unsigned i = 0; i < t->s.n; i++)
 		if (t->s.nodes[i].lapsed)
 			t->owners[a] &= ~(1u << i);
-	if (t->owners[a] & (t->owners[a] - 1))
+	if (!t->cold_start[a] && t->owners[a] & (t->owners[a] - 1))
 		fail(&t->s, "address %u of s%u has moved", a / SERVICES, service_of(a));
 }
 
