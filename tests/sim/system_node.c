@@ -6,6 +6,7 @@
 #include <linux/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/http.h"
 #include "metallb/xalloc.h"
@@ -480,8 +481,11 @@ static void rest_check(struct sim *s, unsigned i, const struct work *before)
 		p->planned_at = s->now;
 		p->rest_checks = 0;
 	}
-	if (s->now < p->planned_at + (REST << p->rest_checks) || !node_has_planned(s, i) ||
-	    plan_deadline(p->plan) <= s->now ||
+	/* The speaker polls the state of its watches, so it is not at rest just after they recover.
+	 */
+	if (s->now < MAX(p->planned_at + (REST << p->rest_checks),
+			 s->nodes[i].api_restored_at + REST) ||
+	    !node_has_planned(s, i) || plan_deadline(p->plan) <= s->now ||
 	    table_count(&plan_context(p->plan)->decisions) > REST_SERVICES_MAX)
 		return;
 	expect_no_lost_wakeup(s, i);
