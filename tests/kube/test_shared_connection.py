@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from fake_api import FakeApi
+from fake_api import FakeApi, Frontend
 
 WATCHES = ["services"] * 20
 
@@ -20,20 +20,20 @@ def wait_for_all(probe, text, timeout=10):
 
 
 class Balancer:
-    """Forwards TCP connections to a server. Those whose numbers, from 0, are in `hung` are accepted and never served."""
+    """Forwards TCP connections to the servers in turn. Those whose numbers, from 0, are in `hung` are accepted and never served."""
 
-    def __init__(self, port, hung=()):
+    def __init__(self, *ports, hung=()):
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"https://127.0.0.1:{self._listener.getsockname()[1]}"
         self.accepted = []
-        threading.Thread(target=self._accept, args=[port, hung], daemon=True).start()
+        threading.Thread(target=self._accept, args=[ports, hung], daemon=True).start()
 
-    def _accept(self, port, hung):
+    def _accept(self, ports, hung):
         with contextlib.suppress(OSError):
             while client := self._listener.accept()[0]:
                 self.accepted.append(client)
                 if len(self.accepted) - 1 not in hung:
-                    threading.Thread(target=self._forward, args=[client, port], daemon=True).start()
+                    threading.Thread(target=self._forward, args=[client, ports[(len(self.accepted) - 1) % len(ports)]], daemon=True).start()
 
     @staticmethod
     def _forward(client, port):
@@ -96,6 +96,23 @@ def test_server_cannot_take_all_watches_on_one_connection(probe, option):
         api.put("a")
         wait_for_all(p, "add ns/a", timeout=5)
         assert api.frontend.count_connections() > 1
+        p.stop()
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["HTTP2-first", "HTTP1-first"])
+def test_only_some_servers_speak_http2(api, probe, order):
+    """With such connections to one address, libcurl 7.88 passes a response to the wrong request."""
+    with contextlib.ExitStack() as stack:
+        ports = [stack.enter_context(contextlib.closing(Frontend(api.server.server_address[1], options=[option]))).port
+                 for option in ("--frontend-http2-max-concurrent-streams=4", "--npn-list=http/1.1")]
+        balancer = stack.enter_context(contextlib.closing(Balancer(*ports[::order])))
+        p = probe(balancer.url, "watch", *WATCHES)
+        wait_for_all(p, "synced 0")
+        for name in "abc":
+            api.put(name)
+            wait_for_all(p, f"add ns/{name}")
+            assert len(balancer.accepted) > 1
+            balancer.cut()
         p.stop()
 
 

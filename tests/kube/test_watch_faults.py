@@ -2,7 +2,6 @@
 """List and watch under API server faults: cached objects are preserved, and the watch recovers."""
 import pathlib
 import threading
-import threading
 import time
 
 from fake_api import FakeApi, Step, status
