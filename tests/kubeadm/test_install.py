@@ -212,7 +212,8 @@ def test_readme(admin, plain_router):
         *others, last = admin.cluster.nodes
         for nodes in [], others:
             import_image(nodes)
-            admin.wait(lambda: not nodes or any(pod["spec"]["containers"][0]["image"] == build.split()[-1] for pod in admin.cluster.pods(SYSTEM, component="speaker")), "a new speaker")
+            if nodes:
+                admin.run(wait[0])
             with pytest.raises(CommandError, match="timed out"):
                 admin.run("; ".join(re.sub(r"--timeout=\w+", "--timeout=30s", line) for line in wait))
             assert re.search("ErrImagePull|ImagePullBackOff", admin.run(f"kubectl -n {SYSTEM} get pods"))

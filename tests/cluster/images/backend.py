@@ -8,7 +8,8 @@ GET /fill      an endless stream of data
 GET /download  8 KiB at 1 KiB per second (no HTTP header)
 GET /unready   makes /healthz return 503 until GET /ready
 
-With GREETING in the environment, the reply to / is that text and the pod's name. With DRAIN_SECONDS, SIGTERM closes the listener, and open connections are served for that long.
+With GREETING in the environment, the reply to / is that text and the pod's name.
+With DRAIN_SECONDS, SIGTERM closes the listener, and open connections are served for that long.
 """
 
 import asyncio

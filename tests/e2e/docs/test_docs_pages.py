@@ -131,11 +131,11 @@ def ambiguous_resources(page):
 
 def known_flags(code):
     """Returns the valid flags for a code snippet, or None if it runs another project's program."""
+    if script := re.match(r"(?:sudo )?(hack/[\w-]+)", code):
+        return script_flags(script[1])
     if tool := re.search(r"kubectl[- ]metallb(?: ([a-z][a-z-]*))?", code):
         docker = DOCKER_FLAGS if code.startswith("docker run ") else set()
         return flags("kubectl-metallb", *([tool[1]] if tool[1] else [])) | docker
-    if script := re.match(r"hack/[\w-]+", code):
-        return script_flags(script[0])
     if code.startswith("-"):
         scripts = (script_flags(path) for path in (ROOT / "hack").iterdir() if path.is_file())
         return HELM_FLAGS.union(*(flags(program) for program in PROGRAMS), *scripts)

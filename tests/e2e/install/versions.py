@@ -45,7 +45,8 @@ def _git(*words):
 
 def _build(name, directory, *overrides):
     cache = (build_directory() / "CMakeCache.txt").read_text()
-    options = [f"-D{line}" for line in re.findall(r"^(?:BUILD_TESTING|CMAKE_BUILD_TYPE|CMAKE_C_FLAGS_DEBUG|CMAKE_C_FLAGS_RELEASE|METALLB_SANITIZE|METALLB_WERROR):.*", cache, re.MULTILINE)]
+    names = "BUILD_TESTING|CMAKE_BUILD_TYPE|CMAKE_C_FLAGS_DEBUG|CMAKE_C_FLAGS_RELEASE|METALLB_SANITIZE|METALLB_WERROR"
+    options = [f"-D{line}" for line in re.findall(rf"^(?:{names}):.*", cache, re.MULTILINE)]
     # With the same options and relative paths, the compiler cache already has the objects of all unchanged files.
     programs = directory / "build" / build_directory().name
     env = {**os.environ, "CCACHE_BASEDIR": str(directory), "CCACHE_NOHASHDIR": "1"}
