@@ -54,7 +54,7 @@ def test_the_summary_hides_no_result(tmp_path):
     hack_test("chart", "-k", "test_a")  # A selection of tests does not count as a run of the part.
     status, results, output = hack_test("summary")
     assert (status, results) == (1, ["not run", "FAILED", "passed"])
-    assert "FAILED tests/helm/test_it.py::test_a" in output and "not run: lint unit conformance smoke e2e" in output
+    assert "FAILED tests/helm/test_it.py::test_a" in output and "not run: lint unit client conformance smoke e2e" in output
     (failure,) = project.glob("build/test/*/logs/*/*")
     assert "assert False" in failure.read_text()
 

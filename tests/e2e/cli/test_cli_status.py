@@ -67,7 +67,7 @@ def test_node_that_cannot_forward(lab, request):
     wait_status_output(lab, 0, "nodes 3 Up", "checks passing on 3 nodes", f"{vip} {first.name}")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:
-        out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "1 failing")
+        out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "failing on 1 node")
         assert out.count("BAD ") == 1, out
     finally:
         first.ns.sysctls({"net.ipv4.ip_forward": 1})

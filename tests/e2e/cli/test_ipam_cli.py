@@ -162,7 +162,7 @@ def test_plan_keeps_assigned_ips():
 
 
 def test_plan_shows_routes_with_their_attributes():
-    peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "10.9.9.9", "nodeSelectors": [{"matchLabels": {"rack": "a"}}]}
+    peer = {"myASN": 64512, "peerASN": 64512, "peerAddress": "10.9.9.9", "nodeSelectors": [{"matchLabels": {"rack": "a"}}]}
     services, _ = plan(
         pool("p", "192.0.2.0/28"), *NODES, service("web"), slice_of("web", "n1", "n2"),
         obj("BGPPeer", "tor", peer, "metallb.io/v1beta2"),
