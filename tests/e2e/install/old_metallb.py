@@ -27,7 +27,9 @@ class StandIn:
         stand_in_chart.write(site.admin.directory / OLD_CHART, site.cluster, site.layer2, specs, site.admin.bgp == NATIVE)
         objects = list(metallb_objects(site.cluster, site.layer2))
         if specs:
-            next(obj for obj in objects if obj["kind"] == "DaemonSet")["spec"]["template"]["spec"]["containers"].append(stand_in_chart.sidecar(specs))
+            by_kind = {obj["kind"]: obj for obj in objects}
+            by_kind["DaemonSet"]["spec"]["template"]["spec"]["containers"].append(stand_in_chart.sidecar(specs))
+            by_kind["ValidatingWebhookConfiguration"]["webhooks"][0]["failurePolicy"] = "Ignore"  # Nothing serves it, and the test creates a BGPPeer.
         (site.admin.directory / OLD_MANIFEST).write_text(yaml.safe_dump_all(objects))
 
     def start(self, cluster, prefix):
