@@ -129,7 +129,7 @@ int bgp_sock_local(const struct links *links, int fd, const struct bgp_peer *p,
 /*
  * Sets local->v4 and local->v6 from the peer's interface or, if it names none, from the interface
  * that has local->addr. Changes nothing if there is no such interface. For a directly connected
- * peer, local->v6 falls back to the link-local address.
+ * IPv4 peer, local->v6 falls back to the link-local address.
  */
 void bgp_local_update(const struct links *links, const struct bgp_peer *p, struct bgp_local *local);
 

@@ -87,17 +87,6 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl)
 	return headers[ttl_at] < min_ttl ? -EPERM : 0;
 }
 
-static bool is_on_link(const struct links *links, unsigned ifindex, const struct ip *neighbor)
-{
-	struct prefix subnet;
-	struct ip ip;
-
-	for (size_t pos = 0; links_address_next(links, ifindex, &pos, &ip, &subnet);)
-		if (prefix_contains(&subnet, neighbor))
-			return true;
-	return false;
-}
-
 void bgp_local_update(const struct links *links, const struct bgp_peer *p, struct bgp_local *local)
 {
 	const char *interface = p->cfg.interface;
@@ -108,7 +97,8 @@ void bgp_local_update(const struct links *links, const struct bgp_peer *p, struc
 		return;
 	local->v4 = links_best_address(links, ifindex, IP_V4);
 	local->v6 = links_best_address(links, ifindex, IP_V6);
-	if (local->v6.family == IP_NONE && is_on_link(links, ifindex, &p->remote))
+	if (local->v6.family == IP_NONE && p->remote.family == IP_V4 &&
+	    links_is_on_link(links, ifindex, &p->remote))
 		local->v6 = links_link_local(links, ifindex);
 }
 

@@ -26,6 +26,7 @@
 
 struct link_address {
 	struct ip ip;
+	struct ip peer; /* as in struct nl_event */
 	unsigned prefix;
 	bool usable;    /* not tentative, not a duplicate */
 	unsigned flags; /* IFA_F_* */
@@ -192,6 +193,7 @@ static bool address_apply(struct links *l, const struct nl_event *e)
 	}
 	bool changed = addr->usable != usable || (addr->flags ^ e->addr_flags) & RANKED_FLAGS;
 
+	addr->peer = e->peer;
 	addr->usable = usable;
 	addr->flags = e->addr_flags;
 	addr->seen = true;
@@ -507,6 +509,21 @@ static bool is_in_subnet(const struct link_address *addr, const struct ip *ip)
 		return false;
 	subnet = prefix_of(&addr->ip, addr->prefix);
 	return prefix_contains(&subnet, ip);
+}
+
+bool links_is_on_link(const struct links *l, unsigned ifindex, const struct ip *ip)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	for (size_t i = 0; link && i < link->n_addrs; i++) {
+		/* The prefix length of a point-to-point address applies to its peer. */
+		struct link_address far_end = {.ip = link->addrs[i].peer,
+					       .prefix = link->addrs[i].prefix};
+
+		if (is_in_subnet(&far_end, ip))
+			return true;
+	}
+	return false;
 }
 
 unsigned links_find_by_subnet(const struct links *l, const struct ip *ip)

@@ -115,6 +115,8 @@ bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, st
  * addresses, temporary or secondary ones, and those without a subnet. The oldest wins a tie.
  */
 struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_family family);
+/* Reports whether `ip` is directly connected, also by a link-local or point-to-point address. */
+bool links_is_on_link(const struct links *l, unsigned ifindex, const struct ip *ip);
 /* Returns the link's usable IPv6 link-local address, or IP_NONE. */
 struct ip links_link_local(const struct links *l, unsigned ifindex);
 /* Reports whether the address is configured on any link that has carrier. */

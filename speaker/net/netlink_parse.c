@@ -140,6 +140,8 @@ static const char *addr_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	while (attr_next(&p, &len, &a)) {
 		if (a.type == IFA_FLAGS)
 			e->addr_flags = attr_u32(&a);
+		if (a.type == IFA_ADDRESS)
+			attr_ip(&a, info.ifa_family, &e->peer);
 		if (a.type == IFA_LOCAL || (a.type == IFA_ADDRESS && e->ip.family == IP_NONE))
 			attr_ip(&a, info.ifa_family, &e->ip);
 	}

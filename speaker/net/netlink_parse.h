@@ -45,6 +45,7 @@ struct nl_event {
 	bool failover;       /* the link moved to another switch port, as in a bond failover */
 	/* addresses */
 	struct ip ip;
+	struct ip peer;      /* the other end of a point-to-point link, or else `ip` */
 	unsigned prefix;     /* prefix length */
 	unsigned addr_flags; /* IFA_F_* */
 	/* routes: `ip` is the preferred source IP or IP_NONE; `prefix` is 0 for a default route */

@@ -683,9 +683,58 @@ static void test_prefix_changed(void **state)
 	links_free(links);
 }
 
+/* Adds an IPv4 address to link 2. For an ordinary address, the kernel repeats `local` as `peer`. */
+static void address_add(struct links *links, const char *local, const char *peer, uint8_t prefix)
+{
+	uint8_t msg[128] = {0};
+	struct ifaddrmsg info = {.ifa_family = AF_INET, .ifa_prefixlen = prefix, .ifa_index = 2};
+	size_t n = NLMSG_LENGTH(sizeof(info));
+	const uint8_t *p = msg;
+	struct ip local_ip, peer_ip;
+	struct nl_event e;
+	const char *reason;
+
+	assert_true(ip_parse(local, &local_ip) && ip_parse(peer, &peer_ip));
+	memcpy(msg + NLMSG_LENGTH(0), &info, sizeof(info));
+	n += attribute(msg + n, IFA_ADDRESS, peer_ip.b, 4);
+	n += attribute(msg + n, IFA_LOCAL, local_ip.b, 4);
+	struct nlmsghdr head = {.nlmsg_len = (uint32_t)n, .nlmsg_type = RTM_NEWADDR};
+
+	memcpy(msg, &head, sizeof(head));
+	assert_true(netlink_parse(&p, &n, &e, &reason));
+	assert_null(reason);
+	assert_true(links_apply(links, &e));
+}
+
+static void test_on_link(void **state)
+{
+	static const struct {
+		const char *ip;
+		bool is_on_link;
+	} cases[] = {
+		{"192.0.2.9", true},     {"169.254.7.1", true}, {"198.51.100.1", true},
+		{"198.51.100.2", false}, {"203.0.113.9", true}, {"10.0.1.9", false},
+	};
+	struct links *links = links_new(NULL, NULL);
+	struct ip ip;
+
+	(void)state;
+	address_add(links, "192.0.2.1", "192.0.2.1", 24);
+	address_add(links, "169.254.7.2", "169.254.7.2", 30);
+	address_add(links, "10.0.0.1", "198.51.100.1", 32);
+	address_add(links, "10.0.1.1", "203.0.113.0", 24);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		assert_true(ip_parse(cases[i].ip, &ip));
+		assert_int_equal(links_is_on_link(links, 2, &ip), cases[i].is_on_link);
+		assert_false(links_is_on_link(links, 3, &ip));
+	}
+	links_free(links);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_on_link),
 		cmocka_unit_test(test_prefix_changed),
 		cmocka_unit_test(test_events),
 		cmocka_unit_test(test_dump),

@@ -376,6 +376,7 @@ static void test_link_update(void **state)
 		FIELD(struct nl_event, shares_segment),
 		FIELD(struct nl_event, failover),
 		FIELD_IGNORED(struct nl_event, ip, "describes an address"),
+		FIELD_IGNORED(struct nl_event, peer, "describes an address"),
 		FIELD_IGNORED(struct nl_event, prefix, "describes an address"),
 		FIELD_IGNORED(struct nl_event, addr_flags, "describes an address"),
 		FIELD_IGNORED(struct nl_event, gateway, "describes a route"),
