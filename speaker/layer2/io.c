@@ -342,19 +342,23 @@ void l2_io_set_links(struct l2_io *io, const struct links *links)
 	l2_io_flush(io);
 }
 
-/* Appends the socket's failure to `out` if it is a lasting one. */
-static void failure_add(struct port_socket *s, const char *protocol, struct buf *out)
+/*
+ * Appends the socket's failure to `out` if it is a lasting one. Without a VIP, the failure harms no
+ * client, and no later frame would show that it has ended.
+ */
+static void failure_add(struct port_socket *s, enum ip_family family, struct buf *out)
 {
 	struct l2_io *io = s->port->io;
 
-	if (!s->error || clock_now() - s->last_failure > FAILURE_EXPIRY) {
+	if (!s->error || clock_now() - s->last_failure > FAILURE_EXPIRY ||
+	    !responder_announces_on(io->responder, &s->port->link, family)) {
 		s->error = 0;
 		return;
 	}
 	ev_timer_again(io->loop, &io->retry);
 	if (s->last_failure - s->first_failure >= FAILURE_MIN)
 		buf_printf(out, "%scannot send %s on interface %s: %s", out->len ? "; " : "",
-			   protocol, s->port->link.name, strerror(s->error));
+			   family == IP_V4 ? "ARP" : "NDP", s->port->link.name, strerror(s->error));
 }
 
 static void failures_update(struct l2_io *io)
@@ -363,8 +367,8 @@ static void failures_update(struct l2_io *io)
 
 	io->failures = (struct buf){0};
 	for (size_t i = 0; i < io->n_ports; i++) {
-		failure_add(&io->ports[i]->arp, "ARP", &io->failures);
-		failure_add(&io->ports[i]->ndp, "NDP", &io->failures);
+		failure_add(&io->ports[i]->arp, IP_V4, &io->failures);
+		failure_add(&io->ports[i]->ndp, IP_V6, &io->failures);
 	}
 	if (io->cb.on_error_change && strcmp(buf_str(&old), buf_str(&io->failures)) != 0)
 		io->cb.on_error_change(io->cb.user);

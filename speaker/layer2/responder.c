@@ -70,6 +70,18 @@ bool address_allows(const struct responder_vip *addr, const struct usable_link *
 	return names_allow(addr->entry.all_interfaces, &addr->entry.interfaces, link);
 }
 
+bool responder_announces_on(const struct responder *r, const struct usable_link *link,
+			    enum ip_family family)
+{
+	table_for_each (&r->addresses, e) {
+		const struct responder_vip *addr = e->value;
+
+		if (addr->ip.family == family && address_allows(addr, link))
+			return true;
+	}
+	return false;
+}
+
 /* Reports whether neighbors may have missing or stale entries after the link change. */
 static bool link_needs_burst(const struct usable_link *old, const struct usable_link *new)
 {

@@ -213,6 +213,10 @@ struct responder_request {
 /* Queues a request. Requests beyond RESPONDER_REQUESTS_MAX are dropped. */
 void responder_send_request(struct responder *r, const struct responder_request *q);
 
+/* Reports whether any VIP of the family is announced on the link. */
+bool responder_announces_on(const struct responder *r, const struct usable_link *link,
+			    enum ip_family family);
+
 /* The counters of a VIP, which end when the VIP is removed. The sender of a frame counts it. */
 struct responder_counts {
 	struct ip ip;

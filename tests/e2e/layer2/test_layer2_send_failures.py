@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from tests.e2e.cli.status_output import wait_output
+from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.layer2.announcements import announce_service, statuses
 from tests.e2e.monitoring.scraping import READER, bearer, scrape
 
@@ -61,3 +61,13 @@ def test_lasting_failure_is_reported_and_moves_nothing(lab, protocol, family, ma
             assert [item["status"]["node"] for item in statuses(lab)] == [owner.name]
         wait_output(lab, ["status"], 0)
     assert lab.wait_single_owner(address) is owner and counts()[1] > after[1]
+
+
+def test_report_ends_when_the_node_has_no_vip(lab):
+    """The node then sends nothing that could show a repair."""
+    address = announce_service(lab)
+    owner = lab.wait_single_owner(address)
+    with resolving(lab, address), refused(owner, "ether type arp"):
+        wait_output(lab, ["status"], 1, f"{owner.name} cannot send ARP")
+        lab.cluster.api.delete("Service", "web", lab.namespace)
+        lab.cluster.wait_for(lambda: cli(lab.cluster, "status")[0] == 0, 30, "the report to end before it expires", 0.5)
