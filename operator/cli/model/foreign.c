@@ -47,11 +47,29 @@ bool cluster_has_old_speaker(const struct cluster *cl, const char *node)
 	return table_find(&cl->foreign, node) == old_speaker;
 }
 
+/* Returns false if the configuration shows that `program` has no advertisement for the Service. */
+static bool may_have_advertisement(const struct cluster *cl, const struct service *svc,
+				   const char *program)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < svc->ingress.n; i++) {
+		const struct config_pool *pool = ip_parse(svc->ingress.items[i], &ip)
+							 ? config_pool_of_vip(cl->config, svc, &ip)
+							 : NULL;
+
+		if (!pool || pool->n_bgpadvs > 0 || (program == old_speaker && pool->n_l2advs > 0))
+			return true;
+	}
+	return false;
+}
+
 const struct table_entry *cluster_foreign_announcer(const struct cluster *cl,
 						    const struct cluster_service *service)
 {
 	table_for_each (&cl->foreign, e)
-		if (!service_is_local(service->svc) || cluster_has_endpoint(service, e->key))
+		if (may_have_advertisement(cl, service->svc, e->value) &&
+		    (!service_is_local(service->svc) || cluster_has_endpoint(service, e->key)))
 			return e;
 	return NULL;
 }

@@ -1820,11 +1820,19 @@ cases:
       <<: *stalled-migration
       services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
     contains: NOT ANNOUNCED
+  - id: metallbs-speaker-has-no-advertisement
+    exit: 1
+    facts: {<<: *stalled-migration, l2advertisements: {items: []}}
+    contains: NOT ANNOUNCED
   - id: frr-k8s-may-announce
     exit: 1
     facts:
       <<: [{daemonsets: {items: [*half-migrated, &frr-k8s {metadata: {name: metallb-frr-k8s, namespace: ns}}]}, servicebgpstatuses: {items: []}, bgpsessions: {items: []}}, *only-on-n1, *bgp]
     why: [warning workloads, note bgp-sessions, "unknown announced: a/web (198.51.100.1) may be announced by frr-k8s on n1"]
+  - id: frr-k8s-announces-no-layer-2-vip
+    exit: 1
+    facts: {<<: *only-on-n1, daemonsets: {items: [*half-migrated, *frr-k8s]}, bgppeers: *peers}
+    contains: NOT ANNOUNCED
   - id: frr-k8s-has-handed-over-a-refused-session
     exit: 1
     facts:
