@@ -201,6 +201,21 @@ static bool is_allocation_only(struct api_client *c, const char *ns)
 	return false;
 }
 
+/*
+ * Counts MetalLB's speaker pods. The DaemonSet considers them up to date while a migration holds
+ * them back. Returns false if the API request fails.
+ */
+static bool count_old_speakers(struct api_client *c, const char *ns, size_t *n)
+{
+	const char *image;
+
+	if (!api_client_list(c, &kube_pods, ns, &speakers))
+		return false;
+	json_for_each (c->body, pod)
+		*n += workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER;
+	return true;
+}
+
 /* ---- the operator ---- */
 
 /*
@@ -262,9 +277,9 @@ static bool poll_operator(struct api_client *c, const char *ns, const struct sna
 /*
  * Waits for the rollouts of the Deployments and DaemonSets, and then for the operator. Returns
  * false after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried,
- * because the API server may be restarting.
+ * because the API server may be restarting. Adds the number of MetalLB's speakers to *n_old.
  */
-static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
+static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers, size_t *n_old)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
@@ -289,6 +304,8 @@ static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
 			free(renew_time);
 			renew_time = NULL;
 		}
+		if (ok && state.len == 0 && has_speakers)
+			ok = count_old_speakers(c, ns, n_old);
 		if (!ok)
 			buf_printf(&state, "%s%s", state.len ? "; " : "", c->err.msg);
 		else if (state.len == 0)
@@ -308,14 +325,18 @@ int cli_wait(const struct cli_options *opt)
 	if (!api_client_init(&c, opt))
 		return terminal_fail(c.err.msg);
 	bool has_speakers = !is_allocation_only(&c, opt->ns);
+	size_t n_old = 0;
 
-	if (!wait_ready(&c, opt->ns, has_speakers)) {
+	if (!wait_ready(&c, opt->ns, has_speakers, &n_old)) {
 		terminal_fail(c.err.msg);
 		return 1;
 	}
-	if (has_speakers)
-		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
-	else
+	if (!has_speakers)
 		terminal_printf(stdout, "the speakers are disabled in %s\n", opt->ns);
+	else if (n_old > 0)
+		terminal_printf(stdout, "MetalLB's speaker still runs on %zu node%s\n", n_old,
+				n_old == 1 ? "" : "s");
+	else
+		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	return 0;
 }

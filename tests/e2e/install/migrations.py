@@ -80,9 +80,8 @@ class Admin:
     def wait(self, command):
         """Runs a guide's command that waits for the rollout, which cannot finish with a missing image."""
         if self.image == "metallb-c":
-            self.run(command)
-        else:
-            self.run_failing(f"{command} --timeout=5s")
+            return self.run(command)
+        return self.run_failing(f"{command} --timeout=5s")
 
     def upgrade(self):
         """Runs the migration. With native BGP, move_first_node() and move_other_nodes() are its two halves."""
@@ -242,7 +241,7 @@ class Kubectl(Admin):
         (self.directory / "metallb-c.yaml").write_text(self.render())
         apply, wait = step(PAGE, REPLACE, 3).splitlines()
         self.run(apply)
-        self.wait(wait)
+        return self.wait(wait)
 
     def move_all_nodes(self):
         self.follow(REPLACE, 1)
@@ -251,7 +250,8 @@ class Kubectl(Admin):
     def move_first_node(self):
         self.follow(REPLACE, 1)
         self.follow(ONE_NODE, 2)
-        self.apply()
+        output = self.apply()
+        assert f"MetalLB's speaker still runs on {len(self.cluster.nodes) - 1} node" in output, output
 
     def move_other_nodes(self):
         self.follow(ONE_NODE, 4)
