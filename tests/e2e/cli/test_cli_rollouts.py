@@ -12,6 +12,7 @@ from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.outages import status_head
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.lab import SYSTEM, install, pod_ready, set_node_checks
+from tests.support import crashes
 
 
 @pytest.fixture(name="bare", scope="module")
@@ -46,7 +47,12 @@ def unschedulable(kubectl, undo, workload):
 
 
 def crash_loop(kubectl, undo, workload):
-    edit_pods(kubectl, undo, workload, "containers/0/command", ["/usr/bin/false"])
+    edit_pods(kubectl, undo, workload, "containers/0/args/-", "--no-such-flag")
+
+    @undo.callback
+    def permit_usage_errors():
+        for pod in kubectl("get", "pods", "-o", "jsonpath={.items[*].metadata.name}").split():
+            crashes.expect(pod, 2)
 
 
 def quota(kubectl, undo, workload):
