@@ -41,12 +41,14 @@ def test_ipv6_next_hop_follows_the_interface(lab, undo):
         errors = ["ipv6Error" in session.get("status", {}) for session in sessions]
         return set((frr.route(prefix) or {}).get("next_hops") or ()), errors
 
+    link_local = node.ns.link_local("uplink")
     for commands, next_hop in [
-        ([], None),
+        ([], link_local),
         (["add 2001:db8:1::1/64 dev uplink"], "2001:db8:1::1"),
         (["add 2001:db8:2::1/64 dev uplink", "change 2001:db8:1::1/64 dev uplink preferred_lft 0"], "2001:db8:2::1"),
         (["del 2001:db8:2::1/64 dev uplink"], "2001:db8:1::1"),
-        (["del 2001:db8:1::1/64 dev uplink"], None),
+        (["del 2001:db8:1::1/64 dev uplink"], link_local),
+        ([f"del {link_local}/64 dev uplink"], None),
         (["add 2001:db8:2::1/64 dev uplink"], "2001:db8:2::1"),
     ]:
         node.ns.ip(*(f"address {command}" for command in commands))
