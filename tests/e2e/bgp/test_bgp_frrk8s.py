@@ -222,8 +222,17 @@ def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
             frr.close()
 
 
+def test_ignored_attributes_are_named_and_not_shown_as_sent(crd_installed, lab):
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack", asPathPrepend=3, localPref=200)
+    wait_output(lab, ["doctor"], 1, "BGPAdvertisement routed: spec.asPathPrepend: is ignored")
+    lab.wait(lambda: len(statuses(lab)) == 3, 30, "the routes")
+    output = cli(lab.cluster, "why", f"{lab.namespace}/web")[1]
+    assert "/32" in output and "asPathPrepend 3" not in output and "localPref 200" not in output, output
+
+
 def test_external_namespace_and_another_backend(crd_installed, lab, router):
-    """Changing the frr-k8s namespace moves the FRRConfigurations. Changing the backend deletes them."""
+    """Changing the frr-k8s namespace moves the FRRConfigurations. Changing the backend deletes them, so this test comes last."""
     tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready
     secret = {"name": "md5", "namespace": SYSTEM}
     data = {"password": base64.b64encode(b"open-sesame").decode()}
@@ -251,12 +260,3 @@ def test_external_namespace_and_another_backend(crd_installed, lab, router):
         set_internal(lab.cluster)
         lab.api.delete("Secret", "md5", SYSTEM)
         lab.api.delete("Namespace", OTHER)
-
-
-def test_ignored_attributes_are_named_and_not_shown_as_sent(crd_installed, lab):
-    peer(lab, "192.0.2.1")
-    serve(lab, [POOL4], "SingleStack", asPathPrepend=3, localPref=200)
-    wait_output(lab, ["doctor"], 1, "BGPAdvertisement routed: spec.asPathPrepend: is ignored")
-    lab.wait(lambda: len(statuses(lab)) == 3, 30, "the routes")
-    output = cli(lab.cluster, "why", f"{lab.namespace}/web")[1]
-    assert "/32" in output and "asPathPrepend 3" not in output and "localPref 200" not in output, output
