@@ -187,6 +187,13 @@ def test_readme(admin, plain_router):
         for node in nodes:
             node.shell(load, cwd=admin.clone / "build")
 
+    def assert_stalled(component):
+        pods = f"kubectl -n {SYSTEM} get pods -o wide"
+        admin.wait(lambda: re.search(rf"^{component}-.*(ErrImagePull|ImagePullBackOff)", admin.run(pods), re.MULTILINE), f"a {component} without its image")
+        # The printed timeouts would add 15 minutes to this test.
+        with pytest.raises(CommandError, match="timed out"):
+            admin.run(re.sub(r"--timeout=\w+", "--timeout=30s", wait))
+
     (admin.bin / "kubectl-metallb").unlink()
     admin.clone = shutil.copytree(PROJECT, admin.home / "source", symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
     build, load, *install, plugin = commands("Install")
@@ -204,22 +211,17 @@ def test_readme(admin, plain_router):
         admin.run(commands("Configure")[0])
     assert " ".join(re.search(r"```text(.*?)```", docs.section(README, "Configure"), re.DOTALL)[1].split()) in str(rejection.value)
 
-    build, apply, *wait = commands("Upgrade")
+    build, apply, wait = commands("Upgrade")
     subprocess.run(build, shell=True, cwd=admin.clone, check=True)
     with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as requests:
         admin.run(apply)
-        # First no node has the image, so that no new operator starts. Then one node lacks it.
-        *others, last = admin.cluster.nodes
-        for nodes in [], others:
-            import_image(nodes)
-            if nodes:
-                admin.run(wait[0])
-            with pytest.raises(CommandError, match="timed out"):
-                admin.run("; ".join(re.sub(r"--timeout=\w+", "--timeout=30s", line) for line in wait))
-            assert re.search("ErrImagePull|ImagePullBackOff", admin.run(f"kubectl -n {SYSTEM} get pods"))
-        import_image([last])
-        for line in wait:
-            admin.run(line)
+        assert_stalled("controller")
+        # The operator does not run on the control plane node, so only a speaker needs the image there.
+        control_plane, *workers = admin.cluster.nodes
+        import_image(workers)
+        assert_stalled("speaker")
+        import_image([control_plane])
+        admin.run(wait)
     assert [pod["spec"]["containers"][0]["image"] for pod in admin.ready_speakers()] == [build.split()[-1]] * len(admin.cluster.nodes)
     assert requests.requests and not requests.failed()
 
