@@ -24,6 +24,8 @@
 #include "speaker/static/static.h"
 #include "speaker/status/print_status.h"
 
+#define PORTS_WAIT (5 * USEC_PER_SEC) /* shorter than the liveness probe's initial delay */
+
 struct process {
 	struct ev_loop *loop;
 	struct speaker_options opt;
@@ -33,7 +35,9 @@ struct process {
 	struct speaker *speaker;
 	struct servers *servers;
 	ev_signal term, interrupt;
-	ev_timer shutdown_poll;
+	ev_timer ports_poll, shutdown_poll;
+	usec_t ports_deadline;
+	bool stopping; /* a signal has arrived */
 };
 
 static bool client_start(struct process *p, struct err *err)
@@ -68,6 +72,33 @@ static void components_stop(struct process *p)
 	exclude_free(p->exclude);
 }
 
+static void on_ports_poll(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct process *p = w->data;
+
+	(void)revents;
+	if (!ports_find_in_use(&p->opt) || clock_now() >= p->ports_deadline)
+		ev_break(loop, EVBREAK_ALL);
+}
+
+/* Runs the loop until the host ports are free, PORTS_WAIT has passed, or a signal arrives. */
+static void wait_for_ports(struct process *p)
+{
+	long port = ports_find_in_use(&p->opt);
+
+	if (!port)
+		return;
+	_cleanup_free_ char *text = xasprintf("%ld", port);
+
+	log_info("waiting for a port that is in use", "port", text, NULL);
+	p->ports_deadline = clock_now() + PORTS_WAIT;
+	ev_timer_init(&p->ports_poll, on_ports_poll, .02, .02);
+	p->ports_poll.data = p;
+	ev_timer_start(p->loop, &p->ports_poll);
+	ev_run(p->loop, 0);
+	ev_timer_stop(p->loop, &p->ports_poll);
+}
+
 /* Exits when the handover to peers completes or times out. */
 static void on_shutdown_poll(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -84,7 +115,11 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 
 	(void)revents;
 	log_info("stopping", "op", "shutdown", "signal", strsignal(w->signum), NULL);
-	if (ev_is_active(&p->shutdown_poll)) { /* A second signal exits immediately. */
+	/* A second signal exits immediately. Before the start, there is nothing to hand over. */
+	bool immediately = p->stopping || !p->speaker;
+
+	p->stopping = true;
+	if (immediately) {
 		ev_break(loop, EVBREAK_ALL);
 		return;
 	}
@@ -174,14 +209,14 @@ int main(int argc, char **argv)
 	ev_signal_start(p.loop, &p.term);
 	ev_signal_start(p.loop, &p.interrupt);
 	helper_watch(p.loop);
-	ports_wait(&p.opt, PORTS_WAIT);
+	wait_for_ports(&p);
 	ev_now_update(p.loop);
-	bool ok = components_start(&p, &err);
+	bool ok = p.stopping || components_start(&p, &err);
 
-	if (ok)
-		ev_run(p.loop, 0);
-	else
+	if (!ok)
 		log_error("failed to start", "error", err.msg, NULL);
+	else if (!p.stopping)
+		ev_run(p.loop, 0);
 	components_stop(&p);
 	ok = helper_stop(p.loop) && ok;
 	ev_timer_stop(p.loop, &p.shutdown_poll);

@@ -6,10 +6,7 @@
 #include <unistd.h>
 
 #include "metallb/sockaddr.h"
-#include "metallb/xalloc.h"
 #include "speaker/gossip/swim.h"
-
-#define POLL_INTERVAL (20 * USEC_PER_MSEC)
 
 static bool is_in_use(const struct ip *ip, uint16_t port, int type)
 {
@@ -28,28 +25,26 @@ static bool is_in_use(const struct ip *ip, uint16_t port, int type)
 	return in_use;
 }
 
-static void port_wait(const char *address, long port, int type, usec_t deadline)
+static long port_if_in_use(const char *address, long port, int type)
 {
 	struct ip ip;
 
-	if (port < 1 || port > UINT16_MAX || !ip_parse(address, &ip) ||
-	    !is_in_use(&ip, (uint16_t)port, type))
-		return;
-	_cleanup_free_ char *text = xasprintf("%ld", port);
-
-	log_info("waiting for a port that is in use", "port", text, NULL);
-	while (clock_now() < deadline && is_in_use(&ip, (uint16_t)port, type))
-		usleep(POLL_INTERVAL);
+	if (port < 1 || port > UINT16_MAX || !ip_parse(address, &ip))
+		return 0;
+	return is_in_use(&ip, (uint16_t)port, type) ? port : 0;
 }
 
-void ports_wait(const struct speaker_options *opt, usec_t timeout)
+long ports_find_in_use(const struct speaker_options *opt)
 {
 	long gossip = *opt->ml_bind_port ? strtol(opt->ml_bind_port, NULL, 10) : SWIM_PORT_DEFAULT;
-	usec_t deadline = clock_now() + timeout;
+	long port = port_if_in_use(opt->ml_bind_address, gossip, SOCK_DGRAM);
 
-	port_wait(opt->ml_bind_address, gossip, SOCK_DGRAM, deadline);
-	port_wait(opt->ml_bind_address, gossip, SOCK_STREAM, deadline);
-	port_wait("127.0.0.1", opt->health_port, SOCK_STREAM, deadline);
+	if (!port)
+		port = port_if_in_use(opt->ml_bind_address, gossip, SOCK_STREAM);
+	if (!port)
+		port = port_if_in_use("127.0.0.1", opt->health_port, SOCK_STREAM);
 	/* The wildcard address conflicts with a listener on any of the node's IPs. */
-	port_wait("0.0.0.0", opt->port, SOCK_STREAM, deadline);
+	if (!port)
+		port = port_if_in_use("0.0.0.0", opt->port, SOCK_STREAM);
+	return port;
 }

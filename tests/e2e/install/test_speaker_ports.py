@@ -52,3 +52,9 @@ def test_names_a_port_that_stays_in_use(tmp_path, port, kind):
         crashes.expect(speaker.pid, 1)
         procs.wait_until(lambda: not speaker.alive(), 30, "the speaker to exit")
         assert re.search(f"port {port}\\b.*: Address already in use", speaker.tail())
+
+
+def test_stops_while_it_waits(tmp_path):
+    with blocked_speaker(tmp_path, *PORTS[1]) as (speaker, _):
+        speaker.stop(grace=30)
+        assert '"stopping"' in speaker.tail() and "failed to start" not in speaker.tail()
