@@ -306,6 +306,7 @@ def test_flood(lab, addresses):
     counted = {name: counters(node)[name] - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
     # Packets of unknown flows are copied to peers for 0.7 s, at 10,000 packets/s after a burst of 10,000.
+    # A packet that arrives just as its flow's timer expires can restart it, which adds that flow's share of another 0.7 s.
     assert 0 < counted["flooded"] < 20000
     assert load.failed() == []
     assert_survived("flood", connections)

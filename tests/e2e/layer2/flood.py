@@ -10,15 +10,18 @@ import ctypes, os, socket, sys, time
 class Piece(ctypes.Structure):
     _fields_ = [("base", ctypes.c_char_p), ("len", ctypes.c_size_t)]
 
-class Message(ctypes.Structure):
+class Header(ctypes.Structure):  # struct msghdr
     _fields_ = [("name", ctypes.c_void_p), ("name_len", ctypes.c_uint), ("pieces", ctypes.POINTER(Piece)),
                 ("n_pieces", ctypes.c_size_t), ("control", ctypes.c_void_p), ("control_len", ctypes.c_size_t),
-                ("flags", ctypes.c_int), ("sent", ctypes.c_uint)]
+                ("flags", ctypes.c_int)]
+
+class Message(ctypes.Structure):  # struct mmsghdr
+    _fields_ = [("header", Header), ("sent", ctypes.c_uint)]
 
 frames = [bytes.fromhex(line) for line in sys.stdin]
 frames *= 256 // len(frames)
 pieces = [Piece(frame, len(frame)) for frame in frames]
-messages = (Message * len(frames))(*(Message(pieces=ctypes.pointer(piece), n_pieces=1) for piece in pieces))
+messages = (Message * len(frames))(*(Message(Header(pieces=ctypes.pointer(piece), n_pieces=1)) for piece in pieces))
 child = os.fork()
 sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
 sock.bind(("eth0", 0))

@@ -73,8 +73,9 @@ def test_flood(accounts, target):
     deltas = {name: value - before.get(name, 0) for name, value in after.items()}
     dropped = 'metallb_layer2_dropped_total{reason="otherIP"}'
     if target == "vips":
-        counted = deltas[f'metallb_layer2_requests_received{{ip="{v4}"}}']
-        counted += deltas[f'metallb_layer2_requests_received{{ip="{v6}"}}']
+        received = [deltas[f'metallb_layer2_requests_received{{ip="{vip}"}}'] for vip in (v4, v6)]
+        assert min(received) > sent / 1000, "the flood did not reach both VIPs"
+        counted = sum(received)
     else:
         counted = deltas[dropped]
     lost = deltas.get("metallb_layer2_overruns_total", 0)
