@@ -12,6 +12,16 @@
 #define ANNOTATION_DATA_PLANE "metallb.io/data-plane"
 /* On a Service: a new value triggers a re-election of the layer 2 owner. */
 #define ANNOTATION_REELECT "metallb.io/re-elect"
+/*
+ * On a speaker's ConfigurationState: the image of its pod. In MetalLB's DaemonSet, nothing else
+ * shows whose speaker an image contains.
+ */
+#define ANNOTATION_SPEAKER_IMAGE "metallb.io/speaker-image"
+
+/* The pod templates of our operator and chart set this variable, and MetalLB's do not. */
+#define ENV_PASSWORDS_SECRET "METALLB_PASSWORDS_SECRET"
+/* The release's manifest for running our speaker in MetalLB's DaemonSet. */
+#define SPEAKER_ONLY_MANIFEST "metallb-c-speaker-only.yaml"
 
 /* Marks the FRRConfigurations that metallb-c wrote, as opposed to those of MetalLB's speakers. */
 #define FRR_WRITER_ANNOTATION "metallb.io/written-by"

@@ -27,7 +27,7 @@ static const char *pod_env(const char *name)
 		return "node7";
 	if (strcmp(name, "METALLB_BGP_TYPE") == 0)
 		return "frr";
-	return strcmp(name, "METALLB_ML_BIND_PORT") == 0 ? "7947" : "";
+	return strcmp(name, "METALLB_ML_BIND_PORT") == 0 ? "7947" : NULL;
 }
 
 static bool parse(struct speaker_options *o, flags_env_fn *env, struct err *err, const char *a,
@@ -68,6 +68,47 @@ static void test_options(void **state)
 	assert_true(parse(&o, pod_env, &err, "--host=192.0.2.1,2001:db8::1", NULL, NULL));
 	assert_true(parse(&o, no_env, &err, "-h", NULL, NULL));
 	assert_true(o.help);
+}
+
+static const char *variables; /* the names of the variables that listed_env() sets */
+
+static const char *listed_env(const char *name)
+{
+	return strstr(variables, name) ? "x" : NULL;
+}
+
+#define IN_POD       "KUBERNETES_SERVICE_HOST "
+#define SPEAKER_0_13 IN_POD "METALLB_NODE_NAME "
+#define SPEAKER_0_16 SPEAKER_0_13 "METALLB_POD_NAME "
+#define MEMBERLIST   "METALLB_ML_BIND_ADDR METALLB_ML_LABELS "
+
+static void test_unsupported_pods_of_metallb(void **state)
+{
+	static const struct {
+		const char *variables, *fix;
+	} cases[] = {
+		{SPEAKER_0_16 MEMBERLIST},
+		{SPEAKER_0_16 "METALLB_PASSWORDS_SECRET"}, /* our own pod, without memberlist */
+		{"METALLB_NODE_NAME"},                     /* no pod */
+		{IN_POD "METALLB_POD_NAME", "MetalLB's controller"},
+		{SPEAKER_0_13 MEMBERLIST, "upgrade MetalLB"},
+		{SPEAKER_0_16 MEMBERLIST "FRR_CONFIG_FILE", "switch to frr-k8s"},
+		{SPEAKER_0_16, "enable memberlist"},
+		{SPEAKER_0_16 "METALLB_ML_LABELS", "enable memberlist"},
+		{SPEAKER_0_16 "METALLB_ML_BIND_ADDR", "enable memberlist"},
+	};
+	struct speaker_options o;
+	struct err err;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		variables = cases[i].variables;
+		assert_int_equal(parse(&o, listed_env, &err, NULL, NULL, NULL), !cases[i].fix);
+		if (cases[i].fix)
+			assert_non_null(strstr(err.msg, cases[i].fix));
+	}
+	variables = IN_POD;
+	assert_true(parse(&o, listed_env, &err, "--static-config=file", NULL, NULL));
 }
 
 /* MetalLB's flags and unknown flags do not prevent the speaker from starting. */
@@ -272,6 +313,7 @@ int main(void)
 		cmocka_unit_test(test_readiness_handover),
 		cmocka_unit_test(test_options),
 		cmocka_unit_test(test_invalid_options),
+		cmocka_unit_test(test_unsupported_pods_of_metallb),
 		cmocka_unit_test(test_metallb_and_unknown_options),
 		cmocka_unit_test(test_exclude),
 	};
