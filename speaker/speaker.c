@@ -53,6 +53,7 @@ struct speaker {
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct buf port_errors;                /* the port settings that have failed */
+	bool pods_forbidden;                   /* The API server denies the watch of the pods. */
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct restart_note_io *restart_note;
@@ -148,7 +149,7 @@ static void takeover_update(struct speaker *s)
 	frrk8s_take_over(s->frrk8s);
 }
 
-/* Reports configuration, frr-k8s, socket and data plane errors in the ConfigurationState. */
+/* Reports configuration, frr-k8s, socket, RBAC and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
 	_cleanup_(json_putp) json_object *errors = json_new("[]");
@@ -170,6 +171,8 @@ static void state_write(struct speaker *s)
 				       "cannot write the FRRConfiguration: %s", unwritten);
 	if (s->port_errors.len)
 		config_state_add_error(errors, "", "", "%s", buf_str(&s->port_errors));
+	if (plan_stats(s->plan).reports_pods_forbidden)
+		config_state_add_error(errors, "", "", PLAN_PODS_FORBIDDEN);
 	if (s->l2 && *l2_io_error(s->l2))
 		config_state_add_error(errors, CONFIG_STATE_LAYER2,
 				       plan_context(s->plan)->opt->node_name, "%s",
@@ -198,6 +201,14 @@ static void port_errors_update(struct speaker *s)
 	buf_clear(&s->port_errors);
 	buf_add_str(&s->port_errors, buf_str(&text));
 	state_write(s);
+}
+
+/* A denied watch counts until a request succeeds, so an outage of the API server hides nothing. */
+static void pods_forbidden_update(struct speaker *s)
+{
+	s->pods_forbidden = cache_watch_is_forbidden(s->watch, API_POD) ||
+			    (s->pods_forbidden && cache_watch_has_failed(s->watch, API_POD));
+	plan_set_pods_forbidden(s->plan, s->pods_forbidden, clock_now());
 }
 
 static void step_request(struct speaker *s);
@@ -321,6 +332,7 @@ static void nodes_detail_set(struct speaker *s)
 /* Applies the plan's changes and sends pending packets, logs and Events. */
 static void outputs_flush(struct speaker *s)
 {
+	pods_forbidden_update(s);
 	changes_apply(s);
 	engines_flush(s);
 	port_errors_update(s);

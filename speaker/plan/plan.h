@@ -11,6 +11,7 @@
 #define SPEAKER_PLAN_PLAN_H
 
 #include "metallb/config_errors.h"
+#include "metallb/keys.h"
 #include "metallb/outbox.h"
 #include "metallb/writer.h"
 #include "speaker/health/checks.h"
@@ -19,6 +20,10 @@
 #include "speaker/plan/restart_note.h"
 #include "speaker/plan/serving.h"
 #include "speaker/plan/statuses.h"
+
+#define PLAN_PODS_FORBIDDEN                                                                        \
+	"no RBAC permission to watch pods: in MetalLB's DaemonSet, apply " SPEAKER_ONLY_MANIFEST   \
+	" with the speakers' ServiceAccount as a subject"
 
 struct plan;
 
@@ -85,6 +90,12 @@ void plan_set_flow_forwarding(struct plan *p, bool enabled);
 void plan_set_return_rules(struct plan *p, bool available);
 /* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
+/*
+ * Sets whether the API server denies the watch of the speaker pods, as MetalLB's RBAC rules do. The
+ * speaker then works with the pods that it has listed, but does not become ready. A denial that
+ * lasts is reported as PLAN_PODS_FORBIDDEN. Call after each plan_tick().
+ */
+void plan_set_pods_forbidden(struct plan *p, bool forbidden, usec_t now);
 
 /*
  * Runs expired timers, applies configuration changes and reconciles a limited number of queued
@@ -140,11 +151,12 @@ bool plan_is_configured(const struct plan *p);
 bool plan_is_ready(struct plan *p, usec_t now);
 
 struct plan_stats {
-	uint64_t updates;     /* configuration builds plus Service reconciliations */
-	bool first_pass_done; /* All Services have been planned once. */
-	bool loaded;          /* A configuration has been built. */
-	bool config_stale;    /* The configuration has errors. */
-	bool stops_rollout;   /* The speaker stays unready because of those errors. */
+	uint64_t updates;            /* configuration builds plus Service reconciliations */
+	bool first_pass_done;        /* All Services have been planned once. */
+	bool loaded;                 /* A configuration has been built. */
+	bool config_stale;           /* The configuration has errors. */
+	bool stops_rollout;          /* The speaker stays unready because of those errors. */
+	bool reports_pods_forbidden; /* See plan_set_pods_forbidden(). */
 };
 
 /* Returns the update counter and the status of the configuration. */

@@ -190,10 +190,21 @@ const char *cache_watch_list_error(const struct cache_watch *w)
 	return NULL;
 }
 
-bool cache_watch_has_failed(const struct cache_watch *w, enum api_kind kind)
+static bool any_informer(const struct cache_watch *w, enum api_kind kind,
+			 bool (*matches)(const struct kube_informer *))
 {
 	for (size_t i = 0; i < w->n; i++)
-		if (w->watches[i].kind == kind && kube_informer_has_failed(w->watches[i].informer))
+		if (w->watches[i].kind == kind && matches(w->watches[i].informer))
 			return true;
 	return false;
+}
+
+bool cache_watch_has_failed(const struct cache_watch *w, enum api_kind kind)
+{
+	return any_informer(w, kind, kube_informer_has_failed);
+}
+
+bool cache_watch_is_forbidden(const struct cache_watch *w, enum api_kind kind)
+{
+	return any_informer(w, kind, kube_informer_is_forbidden);
 }

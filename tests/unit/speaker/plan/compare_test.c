@@ -109,6 +109,8 @@ static void test_pod_update(void **state)
 		FIELD_IGNORED(struct pod, phase, "not used by the plan"),
 		FIELD_TO(struct pod, pod_ips, {names, 2}),
 		FIELD_IGNORED(struct pod, termination_grace_s, "read when the speaker terminates"),
+		FIELD_TO(struct pod, repository, "metallb-c"),
+		FIELD_IGNORED(struct pod, from_metallb, "a pod's variables are immutable"),
 		FIELD(struct pod, heartbeats),
 		FIELD(struct pod, ready),
 		FIELD_IGNORED(struct pod, marked_not_ready, "used only by the operator"),

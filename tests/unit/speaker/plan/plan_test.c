@@ -223,6 +223,38 @@ static void test_readiness_awaits_passwords(void **ctx)
 	lab_free(lab);
 }
 
+static void test_denied_pod_watch_stops_the_rollout(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	plan_set_pods_forbidden(lab->plan, true, lab->now);
+	run(lab, 60 * S);
+	plan_set_pods_forbidden(lab->plan, true, lab->now);
+	assert_true(plan_stats(lab->plan).reports_pods_forbidden);
+	assert_false(plan_is_ready(lab->plan, lab->now));
+	plan_set_pods_forbidden(lab->plan, false, lab->now);
+	assert_false(plan_stats(lab->plan).reports_pods_forbidden);
+	assert_true(plan_is_ready(lab->plan, lab->now));
+	lab_free(lab);
+}
+
+/* A restarted API server denies everything for a moment. */
+static void test_short_denials_of_the_pod_watch_are_not_reported(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	for (int restart = 0; restart < 3; restart++) {
+		plan_set_pods_forbidden(lab->plan, true, lab->now);
+		run(lab, 6 * S);
+		plan_set_pods_forbidden(lab->plan, true, lab->now);
+		assert_false(plan_stats(lab->plan).reports_pods_forbidden);
+		plan_set_pods_forbidden(lab->plan, false, lab->now);
+	}
+	lab_free(lab);
+}
+
 /* ---- shutdown ---- */
 
 #define OWN_POD(uid, meta, grace)                                                                  \
@@ -1312,6 +1344,8 @@ int main(void)
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_peer_edited_into_a_duplicate_stops_the_rollout),
 		cmocka_unit_test(test_session_not_restored),
+		cmocka_unit_test(test_denied_pod_watch_stops_the_rollout),
+		cmocka_unit_test(test_short_denials_of_the_pod_watch_are_not_reported),
 		cmocka_unit_test(test_session_of_frr_k8s_not_restored),
 		cmocka_unit_test(test_restart_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
