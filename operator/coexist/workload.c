@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Recognizes MetalLB's workloads. Matches the image name first (quay.io/metallb/controller,
- * bitnami/metallb-speaker and their mirrors). Any other image, such as openshift4/metallb-rhel9,
- * counts as MetalLB if the container has MetalLB's environment variables and its command is not
- * ours.
+ * Recognizes our workloads by their command and environment, whatever their image is called. Any
+ * other container is MetalLB's if it has the name of one of MetalLB's images
+ * (quay.io/metallb/controller, bitnami/metallb-speaker and their mirrors), or MetalLB's environment
+ * variables. MetalLB's DaemonSet thus remains MetalLB's when it runs our image.
  */
 #include "operator/coexist/workload.h"
 
@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "metallb/json.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 
 /* The image without registry host, tag and digest: "metallb/controller". */
@@ -63,17 +64,14 @@ static const char *program(json_object *container)
 
 static enum workload_kind classify_container(json_object *container)
 {
-	enum workload_kind kind = classify_image(kube_json_str(container, "image"));
-
-	if (kind != WORKLOAD_UNRELATED)
-		return kind;
+	if (strcmp(program(container), "speaker") == 0 && has_env(container, ENV_PASSWORDS_SECRET))
+		return WORKLOAD_OUR_SPEAKER;
 	if (has_env(container, "METALLB_NODE_NAME"))
-		return strcmp(program(container), "speaker") == 0 ? WORKLOAD_OUR_SPEAKER
-								  : WORKLOAD_METALLB_SPEAKER;
+		return WORKLOAD_METALLB_SPEAKER;
 	if (has_env(container, "METALLB_ML_SECRET_NAME") || has_env(container, "METALLB_POD_NAME"))
 		return strcmp(program(container), "operator") == 0 ? WORKLOAD_OUR_OPERATOR
 								   : WORKLOAD_METALLB_CONTROLLER;
-	return WORKLOAD_UNRELATED;
+	return classify_image(kube_json_str(container, "image"));
 }
 
 static json_object *pod_spec(json_object *workload)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Distinguishes MetalLB's workloads from ours by container image and command, since names, labels
- * and environment can be identical. No I/O.
+ * Distinguishes MetalLB's workloads from ours by their containers, since names and labels can be
+ * identical. No I/O.
  */
 #ifndef OPERATOR_COEXIST_WORKLOAD_H
 #define OPERATOR_COEXIST_WORKLOAD_H
@@ -13,7 +13,7 @@ struct json_object;
 enum workload_kind {
 	WORKLOAD_UNRELATED,          /* an unrelated workload */
 	WORKLOAD_OUR_OPERATOR,       /* runs /operator with METALLB_* environment variables */
-	WORKLOAD_OUR_SPEAKER,        /* runs /speaker with METALLB_NODE_NAME */
+	WORKLOAD_OUR_SPEAKER,        /* runs /speaker with ENV_PASSWORDS_SECRET */
 	WORKLOAD_METALLB_CONTROLLER, /* recognized by image or environment */
 	WORKLOAD_METALLB_SPEAKER,
 };

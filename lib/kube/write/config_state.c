@@ -10,6 +10,7 @@
 
 #include "metallb/api.h"
 #include "metallb/clock.h"
+#include "metallb/keys.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
@@ -18,10 +19,11 @@
 
 struct config_state {
 	struct config_state_spec spec;
-	char *errors;  /* NULL until first set */
-	usec_t since;  /* wall-clock time of the last change to `errors` */
-	char *pod_uid; /* for the owner reference; "" without a pod, NULL if not known yet */
-	char *health;  /* JSON merge patch for status.health, or NULL */
+	char *errors;        /* NULL until first set */
+	usec_t since;        /* wall-clock time of the last change to `errors` */
+	char *pod_uid;       /* for the owner reference; "" without a pod, NULL if not known yet */
+	char *speaker_image; /* for ANNOTATION_SPEAKER_IMAGE, or NULL */
+	char *health;        /* JSON merge patch for status.health, or NULL */
 	json_object *error_list;  /* status.errors; NULL if empty */
 	json_object *unavailable; /* status.unavailableFeatures; NULL if empty */
 	bool created, dirty;
@@ -113,6 +115,9 @@ static void create(const struct config_state *s, struct write_request *request)
 
 	if (s->pod_uid[0])
 		kube_set_owner(meta, &kube_pods, s->spec.pod_name, s->pod_uid);
+	if (s->speaker_image && s->speaker_image[0])
+		json_set(meta, "{'annotations':{%s:%s}}", ANNOTATION_SPEAKER_IMAGE,
+			 s->speaker_image);
 	request->verb = WRITER_APPLY;
 	request->manager = s->spec.field_manager;
 	request->force = true;
@@ -168,6 +173,16 @@ static void next(void *user, const char *key, usec_t now, struct write_request *
 	}
 }
 
+/* Takes the owner and the image from the program's pod, which is NULL if it does not exist. */
+static void set_pod(struct config_state *s, json_object *pod)
+{
+	json_object *speaker = json_find(json_at(pod, "spec", "containers"), "name", "speaker");
+
+	s->pod_uid = xstrdup(kube_meta_str(pod, "uid"));
+	free(s->speaker_image);
+	s->speaker_image = xstrdup(kube_json_str(speaker, "image"));
+}
+
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
@@ -183,7 +198,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 			/* The pod is terminating, so do not recreate the ConfigurationState. */
 			s->dirty = false;
 		else if (result->ok || result->status == 404)
-			s->pod_uid = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
+			set_pod(s, result->ok ? result->body : NULL);
 	} else if (verb == WRITER_APPLY) {
 		s->created = result->ok;
 	} else {
@@ -252,6 +267,7 @@ struct config_state *config_state_free(struct config_state *s)
 		return NULL;
 	free(s->errors);
 	free(s->pod_uid);
+	free(s->speaker_image);
 	free(s->health);
 	json_object_put(s->error_list);
 	json_object_put(s->unavailable);

@@ -9,9 +9,10 @@
 
 /* Situations in which only some checks apply. */
 enum {
-	PREFLIGHT = 1 << 0,   /* doctor, while only MetalLB is installed */
+	PREFLIGHT = 1 << 0,   /* doctor, while MetalLB runs without any of our programs */
 	VIP_ONLY = 1 << 1,    /* only the control plane VIP is installed */
 	NO_SPEAKERS = 1 << 2, /* cluster.settings.allocation_only */
+	METALLB = 1 << 3, /* MetalLB's workloads, with either speaker, unless PREFLIGHT applies */
 };
 
 #define READS(name) FACT_BIT(FACT_##name)
@@ -33,12 +34,13 @@ static const struct check_spec {
 } checks[] = {
 	{"control-plane-vip", check_control_plane,
 	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS),
-	 .during = VIP_ONLY | PREFLIGHT | NO_SPEAKERS},
+	 .during = VIP_ONLY | PREFLIGHT | NO_SPEAKERS | METALLB},
 	{"crds", check_crds, .uses = READS(CRDS), .during = NO_SPEAKERS},
 	{"metallb", check_metallb, .needs = WORKLOADS, .uses = READS(PODS), .during = NO_SPEAKERS},
 	{"node-health", check_node_health, .needs = HEALTH | READS(NODES)},
 	{"workloads", check_workloads, .needs = WORKLOADS | READS(PODS),
-	 .uses = HEALTH | READS(NODES), .during = NO_SPEAKERS},
+	 .uses = HEALTH | READS(NODES), .during = NO_SPEAKERS | METALLB},
+	{"speaker-only", check_speaker_only, .sets = FACTS_DOCTOR, .during = PREFLIGHT | METALLB},
 	{"leader", check_leader, .uses = READS(LEASE), .during = NO_SPEAKERS},
 	{"webhook", check_webhook,
 	 .uses = READS(WEBHOOK) | READS(OLD_WEBHOOK) | READS(WEBHOOK_PROBE), .sets = FACTS_DOCTOR,
@@ -46,16 +48,16 @@ static const struct check_spec {
 	{"rbac", check_rbac, .uses = WORKLOADS, .sets = FACTS_DOCTOR, .during = NO_SPEAKERS},
 	{"other-controllers", check_other_controllers,
 	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS),
-	 .uses = SETTINGS | READS(CONFIG_STATES), .during = NO_SPEAKERS},
+	 .uses = SETTINGS | READS(CONFIG_STATES), .during = NO_SPEAKERS | METALLB},
 	{"bgp-sessions", check_sessions, .needs = READS(PEERS) | READS(SESSIONS),
-	 .uses = CONFIG | HEALTH},
+	 .uses = CONFIG | HEALTH, .during = METALLB},
 	{"announced", check_announced, .needs = ANNOUNCEMENTS,
-	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS)},
+	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS), .during = METALLB},
 	{"services", check_services, .needs = READS(SERVICES),
-	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS, .during = NO_SPEAKERS},
+	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS, .during = NO_SPEAKERS | METALLB},
 	{"kube-proxy", check_kube_proxy,
 	 .uses = READS(KUBE_PROXY) | HEALTH | ANNOUNCEMENTS | CONFIG | READS(DAEMONSETS),
-	 .during = PREFLIGHT},
+	 .during = PREFLIGHT | METALLB},
 	{"speaker-ports", check_ports, .needs = HEALTH},
 	{"pauses", check_pauses, .needs = HEALTH},
 	{"canary", check_canary, .needs = HEALTH, .uses = SETTINGS},
@@ -65,11 +67,11 @@ static const struct check_spec {
 	{"data-plane", check_data_plane_features, .needs = READS(CONFIG_STATES),
 	 .uses = ANNOUNCEMENTS | READS(POOLS)},
 	{"node-addresses", check_node_addresses, .needs = READS(NODES), .uses = CONFIG | HEALTH,
-	 .during = PREFLIGHT | NO_SPEAKERS},
+	 .during = PREFLIGHT | NO_SPEAKERS | METALLB},
 	{"clocks", check_clocks, .needs = READS(NODE_LEASES), .uses = READS(LEASE) | READS(NODES),
-	 .sets = FACTS_CLOCKS, .during = PREFLIGHT | NO_SPEAKERS},
+	 .sets = FACTS_CLOCKS, .during = PREFLIGHT | NO_SPEAKERS | METALLB},
 	{"configuration", check_config, .needs = READS(CONFIG_STATES), .uses = CONFIG,
-	 .during = NO_SPEAKERS},
+	 .during = NO_SPEAKERS | METALLB},
 	{"rollout", check_rollout, .needs = WORKLOADS, .uses = SETTINGS, .during = NO_SPEAKERS},
 	{"pod-readiness", check_pod_readiness, .needs = WORKLOADS, .uses = SETTINGS | HEALTH,
 	 .sets = FACTS_DOCTOR},
@@ -77,8 +79,8 @@ static const struct check_spec {
 	{"frr-k8s", check_frr_k8s, .needs = WORKLOADS | READS(PODS),
 	 .uses = READS(FRR_CONFIGURATIONS) | READS(NODES) | READS(PEERS), .sets = FACTS_DOCTOR},
 	{"migration", check_migration, .needs = WORKLOADS, .sets = FACTS_DOCTOR,
-	 .during = PREFLIGHT | NO_SPEAKERS},
-	{"probe", check_probe, .needs = 0, .during = NO_SPEAKERS},
+	 .during = PREFLIGHT | NO_SPEAKERS | METALLB},
+	{"probe", check_probe, .needs = 0, .during = NO_SPEAKERS | METALLB},
 };
 
 static bool applies(const struct check_spec *c, const struct facts *f, unsigned situation)
@@ -137,9 +139,9 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	unsigned situation = control_plane_is_standalone(f) ? VIP_ONLY : 0;
 	uint64_t read = 0;
 
-	if (f->sets & FACTS_DOCTOR && facts_have_metallb(f) && !(facts_unread(f) & WORKLOADS) &&
-	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))
-		situation = PREFLIGHT;
+	if (facts_have_only_metallb(f))
+		situation = f->sets & FACTS_DOCTOR && !cluster->settings.speaker_only ? PREFLIGHT
+										      : METALLB;
 	if (cluster->settings.allocation_only)
 		situation = NO_SPEAKERS;
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)

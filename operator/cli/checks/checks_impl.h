@@ -147,6 +147,11 @@ void check_node_addresses(struct checker *ck);
 /* Reports clock skew between the API server and the nodes or the operator. */
 void check_clocks(struct checker *ck);
 
+/* ---- checks/speaker_only.c ---- */
+
+/* Reports whether our speaker can run in MetalLB's DaemonSet, or checks it if it already does. */
+void check_speaker_only(struct checker *ck);
+
 /* ---- checks/migration.c ---- */
 
 /*

@@ -146,6 +146,7 @@ static int64_t report_pods(struct checker *ck, json_object *workload, bool cover
 {
 	const char *image, *message;
 	enum workload_kind kind = workload_classify(workload, &image);
+	bool is_speaker = kind == WORKLOAD_OUR_SPEAKER || kind == WORKLOAD_METALLB_SPEAKER;
 	int64_t n = 0, named = 0;
 
 	json_for_each (ck->f->results[FACT_PODS].value, pod) {
@@ -160,13 +161,13 @@ static int64_t report_pods(struct checker *ck, json_object *workload, bool cover
 		const char *fix =
 			strstr(reason, "Image") ? "check the image name and the pull secret" : NULL;
 
-		if (kind != WORKLOAD_OUR_SPEAKER && !workload_is_canary(ck->f, pod) &&
+		if (!is_speaker && !workload_is_canary(ck->f, pod) &&
 		    strcmp(reason, "Running") == 0)
 			fix = FIX_EGRESS;
 		if (!*message)
 			message = kube_json_str(pod_creation_warning(ck->f, pod), "message");
-		check_report_on(ck, ABOUT(.node = kind == WORKLOAD_OUR_SPEAKER ? node : NULL), BAD,
-				fix, "pod %s%s%s is not Ready: %s%s%s", kube_meta_str(pod, "name"),
+		check_report_on(ck, ABOUT(.node = is_speaker ? node : NULL), BAD, fix,
+				"pod %s%s%s is not Ready: %s%s%s", kube_meta_str(pod, "name"),
 				*node ? " on node " : "", node, reason, *message ? ": " : "",
 				message);
 		suggest_pod_command(ck, pod, reason);
@@ -309,12 +310,32 @@ static void report_missing_component(struct checker *ck, const char *component)
 	check_set_fix(ck, &fix);
 }
 
+static void check_metallb_workloads(struct checker *ck)
+{
+	json_object *controller = workload_find_metallb(ck->f, FACT_DEPLOYMENTS);
+	json_object *speakers = workload_find_metallb(ck->f, FACT_DAEMONSETS);
+
+	if (controller)
+		check_deployment(ck, controller, "controller");
+	if (speakers)
+		check_speakers(ck, speakers);
+	if (!controller || !speakers)
+		check_report(ck, BAD,
+			     "restore it from MetalLB's manifest or chart, or finish the migration",
+			     "MetalLB's %s is not installed in namespace %s",
+			     controller ? "speaker" : "controller", ck->f->ns);
+}
+
 void check_workloads(struct checker *ck)
 {
 	json_object *controller = workload_find_ours(ck->f, FACT_DEPLOYMENTS);
 	json_object *speakers = workload_find_ours(ck->f, FACT_DAEMONSETS);
 
 	report_nodes(ck);
+	if (facts_have_only_metallb(ck->f)) {
+		check_metallb_workloads(ck);
+		return;
+	}
 	if (controller)
 		check_deployment(ck, controller, "operator");
 	else

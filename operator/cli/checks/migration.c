@@ -341,7 +341,7 @@ static void check_gitops(struct checker *ck, json_object *speaker)
 void check_migration(struct checker *ck)
 {
 	const struct facts *f = ck->f;
-	struct migration m = {.ck = ck, .new_backend = ck->cluster->settings.backend};
+	struct migration m = {.ck = ck, .new_backend = ck->cluster->settings.migration_backend};
 	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
 
 	if (has_metallb_operator(f, speaker)) {

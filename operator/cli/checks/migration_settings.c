@@ -428,6 +428,15 @@ static void check_frr_k8s_backend(const struct source *s)
 	}
 }
 
+/* Returns the image whose tag is MetalLB's version. The speakers may run ours instead. */
+static const char *versioned_image(const struct source *s)
+{
+	const char *image;
+
+	workload_classify(workload_find_metallb(s->ck->f, FACT_DEPLOYMENTS) ?: s->workload, &image);
+	return image;
+}
+
 /* Reports whether the image's tag is a version before 0.MINOR.PATCH. */
 static bool is_older(const char *image, long minor, long patch)
 {
@@ -445,16 +454,13 @@ static bool is_older(const char *image, long minor, long patch)
 /* Reports speakers that would not agree with ours on the owners of VIPs during the rollout. */
 static void check_gossip(const struct source *s)
 {
-	const char *image;
-
 	/* MetalLB 0.14.2 changed the gossip cipher. */
-	if (workload_classify(s->workload, &image) == WORKLOAD_METALLB_SPEAKER &&
-	    is_older(image, 14, 2))
+	if (s->workload && is_older(versioned_image(s), 14, 2))
 		check_report(s->ck, WARN,
 			     check_is_from_chart(s->workload) ? "upgrade MetalLB before you migrate"
 							      : FIX_ALL_AT_ONCE,
-			     "%s: %s is older than v0.14.2 and cannot gossip with the new speakers",
-			     s->name, image);
+			     "%s is older than v0.14.2 and cannot gossip with the new speakers",
+			     s->name);
 }
 
 bool check_is_from_chart(json_object *workload)
@@ -496,10 +502,7 @@ static void source_init(struct source *s, enum fact fact)
 /* Our chart accepts the same values and warns about unused ones, but cannot see old defaults. */
 static void check_chart_defaults(const struct source *s)
 {
-	const char *image;
-
-	workload_classify(s->workload, &image);
-	if (is_older(image, 16, 0))
+	if (is_older(versioned_image(s), 16, 0))
 		check_report(s->ck, WARN,
 			     "scrape with a token, as the chart's ServiceMonitors do; see the "
 			     "metrics reference",

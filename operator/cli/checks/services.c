@@ -409,7 +409,9 @@ void check_sessions(struct checker *ck)
 		check_bfd(ck, e->value);
 		check_graceful_restart(ck, e->value);
 	}
-	report_graceful_restart(ck);
+	/* With native BGP, MetalLB's webhook rejects the fields that this note recommends. */
+	if (!facts_have_only_metallb(ck->f))
+		report_graceful_restart(ck);
 	if (cl->n_sessions > 0)
 		return;
 	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)

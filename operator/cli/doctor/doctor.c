@@ -36,6 +36,31 @@ static void print_finding(json_object *f, bool colored)
 		print_remedy("Run", command);
 }
 
+static void print_findings(json_object *findings, bool has_only_metallb)
+{
+	bool needs_heading = has_only_metallb;
+
+	json_for_each (findings, finding) {
+		if (needs_heading && json_is(finding, "check", "migration")) {
+			terminal_write_trusted("\nOnly for a full migration, not for the "
+					       "speaker-only installation:\n");
+			needs_heading = false;
+		}
+		print_finding(finding, terminal_has_color());
+	}
+}
+
+/* A speaker-only installation can be healthy even though a full migration needs preparation. */
+static int exit_status(const struct cluster *cluster, json_object *findings)
+{
+	_cleanup_(json_putp) json_object *relevant = json_new("[]");
+
+	json_for_each (findings, finding)
+		if (!cluster->settings.speaker_only || !json_is(finding, "check", "migration"))
+			json_append(relevant, "%p", json_object_get(finding));
+	return checks_exit(relevant);
+}
+
 static int run_checks(const struct cli_options *opt)
 {
 	_cleanup_(facts_fini) struct facts facts = {0};
@@ -45,13 +70,12 @@ static int run_checks(const struct cli_options *opt)
 		return terminal_fail(err.msg);
 	struct cluster *cluster = cluster_new(&facts);
 	json_object *findings = checks_run(cluster, NULL);
-	int rc = checks_exit(findings);
+	int rc = exit_status(cluster, findings);
 
 	if (opt->output != OUTPUT_TEXT)
 		cli_print(findings, opt->output);
 	else
-		json_for_each (findings, finding)
-			print_finding(finding, terminal_has_color());
+		print_findings(findings, facts_have_only_metallb(&facts));
 	json_object_put(findings);
 	cluster_free(cluster);
 	return rc;

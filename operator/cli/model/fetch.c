@@ -360,8 +360,25 @@ static bool is_rbac_needed(const struct facts *f, const char *file)
 	return strcmp(file, "speaker_management.yaml") != 0 || facts_operator_manages_speakers(f);
 }
 
+/* Reviews the permission that MetalLB's speakers lack, and that ours need in order to be ready. */
+static void review_speaker_only(struct fetch *fetch)
+{
+	json_object *speaker = workload_find_metallb(fetch->facts, FACT_DAEMONSETS);
+	const char *account =
+		json_str_at(json_at(speaker, "spec", "template"), "spec", "serviceAccountName");
+	_cleanup_(json_putp) json_object *r =
+		json_new("{'account':%s, 'verb':'watch', 'resource':'pods', 'namespace':%s}",
+			 *account ? account : "default", fetch->facts->ns);
+
+	review_permission(fetch, r);
+}
+
 static bool review_permissions(struct fetch *fetch, struct err *err)
 {
+	if (facts_have_only_metallb(fetch->facts)) {
+		review_speaker_only(fetch);
+		return true;
+	}
 	struct json_object *names =
 		permissions_name_map(workload_find_ours(fetch->facts, FACT_DEPLOYMENTS),
 				     workload_find_ours(fetch->facts, FACT_DAEMONSETS));

@@ -79,5 +79,10 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 					       f->results[FACT_METALLBS].error);
 	if (!config_parse_backend(or_else(opt ? opt->backend : NULL, backend), &s.backend))
 		s.backend = BACKEND_NATIVE;
+	s.migration_backend = s.backend;
+	s.speaker_only = facts_have_only_metallb(f) && facts_count_replaced_speakers(f) > 0;
+	if (s.speaker_only && !(opt && opt->backend) &&
+	    !config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &s.backend))
+		s.backend = BACKEND_NATIVE;
 	return s;
 }

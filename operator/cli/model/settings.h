@@ -21,6 +21,11 @@ struct cluster_settings {
 	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
 	/* The operator has ANNOTATION_ALLOCATION_ONLY, and there is no speaker DaemonSet. */
 	bool allocation_only;
+	/* MetalLB is installed, and some or all of its speaker pods run our image. */
+	bool speaker_only;
+	/* The backend after a migration with the manifest. It can differ only with `speaker_only`.
+	 */
+	enum bgp_backend migration_backend;
 };
 
 /*

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "metallb/clock.h"
+#include "metallb/keys.h"
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "operator/install/render.h"
 #include "operator/install/rollout.h"
 
 /* How long the scheduler may still count the previous pod's host ports and resources. */
@@ -74,6 +77,27 @@ bool facts_have_metallb(const struct facts *f)
 {
 	return workload_find_metallb(f, FACT_DEPLOYMENTS) ||
 	       workload_find_metallb(f, FACT_DAEMONSETS);
+}
+
+bool facts_have_only_metallb(const struct facts *f)
+{
+	return facts_have_metallb(f) && !f->results[FACT_DEPLOYMENTS].error &&
+	       !f->results[FACT_DAEMONSETS].error && !workload_find_ours(f, FACT_DEPLOYMENTS) &&
+	       !workload_find_ours(f, FACT_DAEMONSETS);
+}
+
+size_t facts_count_replaced_speakers(const struct facts *f)
+{
+	_cleanup_(table_fini) struct table ours = {0}; /* the images that our speakers report */
+	const char *image;
+	size_t n = 0;
+
+	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
+		table_set(&ours, render_annotation(state, ANNOTATION_SPEAKER_IMAGE), state);
+	json_for_each (f->results[FACT_PODS].value, pod)
+		n += workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER && *image &&
+		     table_find(&ours, image);
+	return n;
 }
 
 const char *args_next(json_object *args, size_t *pos, const char **value)

@@ -79,6 +79,10 @@ json_object *pod_find_on_node(const struct facts *f, const char *node, enum work
 
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
+/* Returns whether that is so, and neither our operator nor our DaemonSet is installed. */
+bool facts_have_only_metallb(const struct facts *f);
+/* Returns the number of MetalLB's speaker pods that run our image. */
+size_t facts_count_replaced_speakers(const struct facts *f);
 
 /* Returns whether the object is a DaemonSet whose controller has found no node for it. */
 bool daemonset_selects_no_node(json_object *o);

@@ -19,7 +19,8 @@
  */
 static json_object *speakers_json(const struct cluster *cl)
 {
-	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS)
+					 ?: workload_find_metallb(cl->f, FACT_DAEMONSETS);
 	int64_t ready = json_int_at(daemonset, "status", "numberReady");
 	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = ready;
 
@@ -264,6 +265,9 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		 bgp_peers_json(cl));
 	if (cl->settings.allocation_only)
 		json_set(out, "{'allocationOnly':true}");
+	if (facts_have_only_metallb(f))
+		json_set(out, "{'replacedSpeakers':%jd}",
+			 (intmax_t)facts_count_replaced_speakers(f));
 	if (control_plane_is_standalone(f))
 		json_set(out, "{'controlPlaneOnly':true}");
 	if (control_plane)

@@ -253,7 +253,13 @@ static void add_components(json_object *status, const struct status_style *style
 	add_counts("", "only in part; not checked: ", nodes, node_checks_skipped, out);
 	if (!*leader)
 		leader = kube_json_get(status, "leader") ? "none" : "unknown";
-	buf_printf(out, "leader    %s\n", leader);
+	if (kube_json_get(status, "replacedSpeakers"))
+		buf_printf(
+			out,
+			"MetalLB   assigns the IPs; its speaker pods with metallb-c's image: %zu\n",
+			number(status, "replacedSpeakers"));
+	else
+		buf_printf(out, "leader    %s\n", leader);
 	if (*kube_json_str(status, "version"))
 		buf_printf(out, "version   %s\n", kube_json_str(status, "version"));
 	add_sessions(kube_json_get(status, "sessions"), out);

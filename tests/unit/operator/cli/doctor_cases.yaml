@@ -23,7 +23,7 @@ base:
         spec:
           template:
             spec:
-              containers: [{image: metallb-c:latest, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]
+              containers: [{image: metallb-c:latest, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]
         status: {desiredNumberScheduled: 1, numberReady: 1}
   pods: {items: []}
   lease:
@@ -81,7 +81,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: &ours [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: &ours [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 2, numberReady: 2}
           - metadata: {name: canary, namespace: ns}
             spec: {template: {metadata: {labels: {component: canary}}}}
@@ -182,7 +182,7 @@ cases:
       daemonsets:
         items:
           - <<: *speaker
-            spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=true], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=true], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
     findings: [note pauses]
     fix: *raise-timeout
   - id: long-pause
@@ -222,7 +222,7 @@ cases:
               template:
                 spec:
                   containers:
-                    - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_NODE_NAME}]}
+                    - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_PASSWORDS_SECRET}]}
             status: {desiredNumberScheduled: 3, numberReady: 3}
     findings: []
   - id: mark-pods-not-ready-with-replicas-on-one-node
@@ -272,18 +272,18 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 3, numberReady: 2}
       pods:
         items:
           - metadata: {name: speaker-x}
-            spec: {nodeName: n3, containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
+            spec: {nodeName: n3, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
             status:
               phase: Pending
               conditions: [{type: Ready, status: "False"}]
               containerStatuses: [{state: {waiting: {reason: ErrImagePull, message: no such image}}}]
           - metadata: {name: speaker-y}
-            spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
+            spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
             status: {conditions: [{type: Ready, status: "True"}]}
     findings:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
@@ -293,14 +293,14 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 0}
       pods:
         items:
           - metadata: {name: speaker-x}
             spec:
               affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{values: [n3]}]}]}}}
-              containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]
+              containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]
             status:
               phase: Pending
               conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient cpu}]
@@ -312,7 +312,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
     findings: ["bad workloads: the speaker is not scheduled on any node"]
   - id: no-node-selected-after-an-earlier-rejection
@@ -466,7 +466,7 @@ cases:
               template:
                 spec:
                   containers:
-                    - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_NODE_NAME}]}
+                    - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_PASSWORDS_SECRET}]}
             status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
       metallbs: {items: []}
     findings: []
@@ -631,7 +631,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: metallb-speaker, namespace: metallb-system}
             spec: {template: {spec: {containers: [{image: "docker.io/bitnami/metallb-speaker@sha256:00"}]}}}
@@ -701,7 +701,7 @@ cases:
       deployments:
         items:
           - metadata: {name: controller, namespace: ns}
-            spec: {template: {spec: {tolerations: [{operator: Exists}], containers: [{image: metallb/controller}]}}}
+            spec: {template: {spec: {tolerations: [{operator: Exists}], containers: [{image: "metallb/controller:v0.13.12"}]}}}
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns, ownerReferences: [{kind: Addon, name: metallb}]}
@@ -742,7 +742,7 @@ cases:
       - "warning migration: MetalLB's speaker: volume certs would be lost"
       - "bad migration: ConfigMap metallb-excludel2: the exclusion of ^storage0$ would be lost"
       - "warning migration: frr-k8s would keep running"
-      - "warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"
+      - "warning migration: MetalLB's speaker is older than v0.14.2"
       - "warning migration: MetalLB's controller: the toleration of all taints would be lost"
       - "warning migration: MetalLB's speaker is owned by Addon metallb"
   - id: migration-with-helm-keeps-the-values
@@ -752,7 +752,7 @@ cases:
         items: [{metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm}}, spec: *customized}]
     findings:
       - "warning migration: MetalLB's speaker: its metrics would move"
-      - "warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"
+      - "warning migration: MetalLB's speaker is older than v0.14.2"
   - id: migration-with-helm-moves-the-metrics-and-keeps-the-defaults-of-frr
     facts:
       deployments: {items: []}
@@ -947,7 +947,7 @@ cases:
             spec:
               template:
                 spec:
-                  containers: [{command: [/speaker], env: [{name: METALLB_NODE_NAME}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]
+                  containers: [{command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]
     findings: []
   - id: metallb-under-another-name
     facts:
@@ -961,12 +961,69 @@ cases:
     findings:
       - "bad metallb: MetalLB's controller is also running: ns/controller"
       - "bad workloads: the operator is not installed in namespace ns"
+  - id: speaker-only-is-possible
+    facts: &metallb-0-16
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec: {replicas: 1, template: {spec: {containers: [{image: metallb/controller}]}}}
+            status: {readyReplicas: 1}
+      daemonsets:
+        items:
+          - &daemonset-0-16
+            metadata: {name: speaker, namespace: ns}
+            spec:
+              template:
+                spec:
+                  containers: &replaced
+                    - &container-0-16
+                      image: any:0.1.0
+                      ports: [{name: metricshttps}]
+                      env:
+                        - &node-name {name: METALLB_NODE_NAME}
+                        - &bind-address {name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+                        - &ml-labels {name: METALLB_ML_LABELS, value: app=metallb}
+            status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
+      pods: {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}}]}
+    findings: []
+  - id: speaker-only-needs-memberlist
+    facts:
+      <<: *metallb-0-16
+      daemonsets: {items: [{<<: *daemonset-0-16, spec: {template: {spec: {containers: [{<<: *container-0-16, env: [*node-name, *ml-labels]}]}}}}]}
+    findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
+  - id: speaker-only-excludes-the-sidecar
+    facts:
+      <<: *metallb-0-16
+      daemonsets:
+        items:
+          - <<: *daemonset-0-16
+            spec: {template: {spec: {containers: [{<<: *container-0-16, env: [*node-name, *bind-address, *ml-labels, {name: FRR_CONFIG_FILE, value: f}]}]}}}
+    findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you switch from the FRR sidecar"]
+  - id: speaker-only-needs-0-16
+    facts:
+      <<: *metallb-0-16
+      daemonsets: {items: [{<<: *daemonset-0-16, spec: {template: {spec: {containers: [{<<: *container-0-16, image: any, ports: [{name: monitoring}]}]}}}}]}
+    findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you upgrade MetalLB to 0.16"]
+  - id: speaker-only-is-healthy
+    facts: &speaker-only
+      <<: *metallb-0-16
+      configurationstates: {items: [{metadata: {name: speaker-n1, annotations: {metallb.io/speaker-image: "any:0.1.0"}}}]}
+    permissions: [{account: speaker, allowed: true}]
+    findings: []
+  - id: speaker-only-without-the-role
+    facts: *speaker-only
+    permissions: &denied [{account: lb-speaker, allowed: false}]
+    findings: ["bad speaker-only: ServiceAccount lb-speaker cannot watch pods"]
+  - id: speaker-only-has-been-undone
+    facts: {<<: *metallb-0-16, configurationstates: {items: [{metadata: {name: speaker-n1, annotations: {metallb.io/speaker-image: other}}}]}}
+    permissions: *denied
+    findings: []
   - id: k3s
     facts:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: svclb-web, namespace: kube-system}
             spec: {template: {spec: {containers: [{image: "rancher/klipper-lb:v0.4.9"}]}}}
@@ -1044,7 +1101,7 @@ cases:
       pods:
         items:
           - metadata: {name: speaker-1}
-            spec: {nodeName: n1, containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
+            spec: {nodeName: n1, containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
             status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: {result: Passing}, subnets: [192.0.2.0/24]}}}]}
     findings: ["warning node-addresses: 198.51.100.0/28 of layer 2 pool p is in no node's subnet"]

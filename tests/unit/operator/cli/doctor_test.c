@@ -73,6 +73,11 @@ static void check_findings(json_object *row, const char *key, json_object *findi
 
 		if (strncmp(got, "ok ", 3) == 0)
 			continue;
+		/* Most cases abbreviate MetalLB's pod template, which then seems to lack
+		 * memberlist. */
+		if (strstr(got, "note speaker-only") == got &&
+		    !strstr(kube_json_str(row, "id"), "speaker-only"))
+			continue;
 		json_object *want = json_object_array_get_idx(expected, n++);
 
 		if (!want || strncmp(got, json_object_get_string(want),
@@ -682,7 +687,7 @@ static void test_moves(void **state)
 #define SPEAKER_POD                                                                                \
 	"{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"        \
 	"i',"                                                                                      \
-	"'command':['/speaker'],'env':[{'name':'METALLB_NODE_NAME'}]}]},"                          \
+	"'command':['/speaker'],'env':[{'name':'METALLB_PASSWORDS_SECRET'}]}]},"                   \
 	"'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
 #define READY_SLICE                                                                                \
 	"{'metadata':{'name':'web-#-x','namespace':'a','labels':{"                                 \
@@ -796,7 +801,8 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 #define L2ADV(selector) "{'metadata':{'name':'l2'},'spec':{'nodeSelectors':[" selector "]}}"
 #define SPEAKERS(args)                                                                             \
 	"{'metadata':{'name':'s','namespace':'ns'},'spec':{'template':{'spec':{'containers':[{"    \
-	"'command':['/speaker'],'args':[" args "],'env':[{'name':'METALLB_NODE_NAME'}]}]}}}}"
+	"'command':['/speaker'],'args':[" args                                                     \
+	"],'env':[{'name':'METALLB_PASSWORDS_SECRET'}]}]}}}}"
 
 /* Rebalancing considers the same candidates as the speakers. */
 static void test_rebalance(void **state)

@@ -14,13 +14,13 @@ base:
     items:
       - &speakers
         metadata: {name: speaker, namespace: ns, annotations: {metallb.io/version: 0.1.0}}
-        spec: {template: &speaker {spec: {containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+        spec: {template: &speaker {spec: {containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
         status: {desiredNumberScheduled: 2, numberReady: 2}
   pods:
     items:
       - &speaker1
         metadata: {name: speaker-1}
-        spec: {nodeName: n1, containers: &speaker-containers [{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
+        spec: {nodeName: n1, containers: &speaker-containers [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
         status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
       - &speaker2
         metadata: {name: speaker-2}
@@ -597,7 +597,7 @@ cases:
       daemonsets:
         items:
           - <<: *speakers
-            spec: {template: {spec: {containers: [{command: [/speaker], args: [--mark-pods-not-ready], env: [{name: METALLB_NODE_NAME}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--mark-pods-not-ready], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
       pods:
         items: [*speaker1, *speaker2, {metadata: {name: controller-2}, spec: {nodeName: n1, containers: *operator}, status: {phase: Running}}]
     names: ["node n1 is Down: no reply (detected 20s ago)"]
@@ -1985,7 +1985,7 @@ cases:
       daemonsets:
         items:
           - <<: *speakers
-            spec: {template: {spec: {containers: [{command: [/speaker], env: [{name: METALLB_NODE_NAME}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
       configurationstates:
         items:
           - &unwritten1

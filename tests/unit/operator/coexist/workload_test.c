@@ -29,8 +29,19 @@ static void test_workload_classification(void **state)
 		{"{image: x, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
 		 WORKLOAD_OUR_OPERATOR},
 		{"{image: 'r:5/a/metallb-c:1', command: [/speaker], env: [{name: "
-		 "METALLB_NODE_NAME}]}",
+		 "METALLB_PASSWORDS_SECRET}]}",
 		 WORKLOAD_OUR_SPEAKER},
+		/* Our image in MetalLB's DaemonSet, to which the MetalLB Operator adds a command.
+		 */
+		{"{image: metallb-c, env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
+		{"{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}",
+		 WORKLOAD_METALLB_SPEAKER},
+		/* Our workloads, from a mirror with one repository for everything. */
+		{"{image: metallb/speaker, command: [/speaker], env: [{name: "
+		 "METALLB_PASSWORDS_SECRET}]}",
+		 WORKLOAD_OUR_SPEAKER},
+		{"{image: metallb/speaker, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
+		 WORKLOAD_OUR_OPERATOR},
 		{"{image: nginx, command: [/operator]}", WORKLOAD_UNRELATED},
 		{"{image: metallb/frr}", WORKLOAD_UNRELATED},
 		{"{}", WORKLOAD_UNRELATED},
@@ -48,11 +59,12 @@ static void test_workload_classification(void **state)
 		 WORKLOAD_METALLB_SPEAKER},
 		{"{command: [/operator2], env: [{name: METALLB_POD_NAME}]}",
 		 WORKLOAD_METALLB_CONTROLLER},
-		/* Only the first word of the command counts, and the image takes precedence. */
+		/* Only the first word of the command counts. */
 		{"{command: [], env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
 		{"{command: [sh, /speaker], env: [{name: METALLB_NODE_NAME}]}",
 		 WORKLOAD_METALLB_SPEAKER},
-		{"{command: [speaker, x], env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_OUR_SPEAKER},
+		{"{command: [speaker, x], env: [{name: METALLB_PASSWORDS_SECRET}]}",
+		 WORKLOAD_OUR_SPEAKER},
 		{"{image: metallb/speaker, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}",
 		 WORKLOAD_METALLB_SPEAKER},
 		/* No container, and two. */

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Checks the requirements of the speaker-only installation, in which MetalLB's DaemonSet runs our
+ * image (docs/how-to/speaker-only.md). No I/O.
+ */
+#include "metallb/keys.h"
+#include "operator/cli/checks/checks_impl.h"
+
+static bool has_setting(json_object *speaker, const char *flag, const char *variable)
+{
+	json_object *env = kube_json_get(json_item(workload_containers(speaker), 0), "env");
+	json_object *var = json_find(env, "name", variable);
+
+	return *workload_arg(speaker, flag) || *kube_json_str(var, "value") ||
+	       kube_json_get(var, "valueFrom");
+}
+
+/* Returns why our speaker cannot run in this DaemonSet and what to change, or NULL. */
+static const char *find_obstacle(json_object *speaker)
+{
+	json_object *ports = kube_json_get(json_item(workload_containers(speaker), 0), "ports");
+
+	/* Until 0.15, the probes request /metrics from this port, with HTTP and without a token. */
+	if (json_find(ports, "name", "monitoring"))
+		return "upgrade MetalLB to 0.16";
+	if (*workload_env(speaker, "FRR_CONFIG_FILE"))
+		return "switch from the FRR sidecar to frr-k8s or native BGP";
+	if (!has_setting(speaker, "ml-bindaddr", "METALLB_ML_BIND_ADDR") ||
+	    !has_setting(speaker, "ml-labels", "METALLB_ML_LABELS"))
+		return "enable memberlist";
+	return NULL;
+}
+
+/* The permission review is that of review_speaker_only() in model/fetch.c. */
+static void check_replaced(struct checker *ck, json_object *review)
+{
+	if (*kube_json_str(review, "problem"))
+		check_report(ck, UNKNOWN, NULL, "not checked: %s",
+			     kube_json_str(review, "problem"));
+	else if (!json_flag(review, "allowed"))
+		check_report(
+			ck, BAD,
+			"apply " SPEAKER_ONLY_MANIFEST ", with this ServiceAccount as a subject",
+			"ServiceAccount %s cannot watch pods", kube_json_str(review, "account"));
+	check_pass(ck, "MetalLB's speaker pods with metallb-c's image: %zu",
+		   facts_count_replaced_speakers(ck->f));
+}
+
+void check_speaker_only(struct checker *ck)
+{
+	json_object *speaker = workload_find_metallb(ck->f, FACT_DAEMONSETS);
+	json_object *review = json_item(ck->f->permissions, 0);
+	const char *obstacle = find_obstacle(speaker);
+	bool replaced = ck->cluster->settings.speaker_only;
+
+	if (!speaker || !facts_have_only_metallb(ck->f))
+		return;
+	/* These show whether the speakers have been replaced. */
+	if (ck->f->results[FACT_PODS].error)
+		check_report_missing(ck, FACT_PODS);
+	if (ck->f->results[FACT_CONFIG_STATES].error)
+		check_report_missing(ck, FACT_CONFIG_STATES);
+	if (obstacle)
+		check_report(ck, replaced ? BAD : NOTE, NULL,
+			     "MetalLB's speakers cannot be replaced until you %s", obstacle);
+	else if (replaced)
+		check_replaced(ck, review);
+	else if (json_flag(review, "allowed"))
+		check_pass(ck, "MetalLB's speakers can be replaced");
+	else
+		check_pass(
+			ck,
+			"MetalLB's speakers can be replaced after you apply " SPEAKER_ONLY_MANIFEST
+			" for ServiceAccount %s",
+			kube_json_str(review, "account"));
+}
