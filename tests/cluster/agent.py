@@ -55,8 +55,9 @@ class Agent:
     # Methods that Pod and Container objects call.
 
     def image(self, reference):
-        """Looks up an image by the last component of its name, ignoring the tag and digest."""
-        name = reference.split("@")[0].rsplit("/", 1)[-1].split(":")[0]
+        """Looks up an image by the last component of its name, with its tag or else without. Ignores the digest."""
+        tagged = reference.split("@")[0].rsplit("/", 1)[-1]
+        name = tagged if tagged in self.config["images"] else tagged.split(":")[0]
         if name not in self.config["images"]:
             raise LookupError(f'Failed to pull image "{reference}": it is not in the table of images')
         return self.config["images"][name]

@@ -62,6 +62,7 @@ class Container:
         self.log_reader = None
         self._process = None
         self._stopping = False
+        self._replaced = False  # by another image
         self._failed_probe = ""
         self._suspended = False  # by a test, which therefore expects the probes to fail
         self._probe_tasks = []
@@ -70,6 +71,13 @@ class Container:
 
     def start(self):
         self._task = asyncio.create_task(self._run())
+
+    def set_image(self, image):
+        """Restarts the container if the image has changed."""
+        if image != self.spec["image"]:
+            self.spec = {**self.spec, "image": image}
+            self._replaced = True
+            asyncio.create_task(self._terminate(self.owner.grace()))
 
     async def wait(self):
         """Waits until the container has terminated and will not be restarted."""
@@ -217,7 +225,8 @@ class Container:
         """Runs the probes until the process exits, and returns the container's exit code."""
         start = timestamp()
         self._ended.clear()
-        self._failed_probe, self._suspended = "", False
+        self._failed_probe, self._suspended, self._replaced = "", False, False
+        foreign = self.owner.agent.image(self.spec["image"]).get("foreign")
         self._start_probes()
         code = await self._process.wait()
         for task in self._probe_tasks:
@@ -225,11 +234,11 @@ class Container:
         self._signal_group(signal.SIGKILL)
         self.pid = None
         self.ready = self.started = False
-        requested = self._stopping or self._suspended
+        requested = self._stopping or self._suspended or self._replaced
         try:
             await self._flush_log()
         finally:  # stop() cancels this task
-            if crashes.is_daemon(program) and not self.owner.agent.image(self.spec["image"]).get("foreign"):
+            if crashes.is_daemon(program) and not foreign:
                 self._journal(program, crashes.status_of(code), requested)
         details = {"exitCode": crashes.status_of(code), "startedAt": start, "finishedAt": timestamp()}
         details["reason"] = "Completed" if code == 0 else "Error"

@@ -138,8 +138,10 @@ class Pod:
             LOG.warning("%s: failed to update volumes: %s", self.name, error)
 
     def update(self, pod):
-        """Handles an update of the Pod object. Spec changes are ignored."""
+        """Handles an update of the Pod object. Of the spec, only a container's image can change."""
         self.pod = self.volumes.pod = pod
+        for container, spec in zip(self.containers, pod["spec"]["containers"]):
+            container.set_image(spec["image"])
         if pod["metadata"].get("deletionTimestamp"):
             self.end(pod["metadata"].get("deletionGracePeriodSeconds"))
 
