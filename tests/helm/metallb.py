@@ -29,19 +29,31 @@ def obj(version, kind, name, namespace, component=None, **rest):
     return {"apiVersion": version, "kind": kind, "metadata": meta, **rest}
 
 
+def speaker_rules(kind):
+    """Returns the rules of the Role or the ClusterRole that MetalLB grants to its speakers."""
+    read, states = "get list watch", "servicel2statuses servicel2statuses/status configurationstates configurationstates/status"
+    rules = {
+        "Role": [("", "pods", "get list"), ("", "secrets configmaps", read), ("metallb.io", "servicebgpstatuses servicebgpstatuses/status", "*"),
+                 ("metallb.io", "bfdprofiles bgpadvertisements bgppeers communities ipaddresspools l2advertisements", read)],
+        "ClusterRole": [("", "services endpoints nodes namespaces", read), ("discovery.k8s.io", "endpointslices", read),
+                        ("", "events", "create patch"), ("metallb.io", states, "*")],
+    }
+    return [{"apiGroups": [group], "resources": resources.split(), "verbs": verbs.split()} for group, resources, verbs in rules[kind]]
+
+
 def accounts(ns):
     for program in ("controller", "speaker"):
         subject = {"kind": "ServiceAccount", "name": f"metallb-{program}", "namespace": ns}
         yield obj("v1", "ServiceAccount", f"metallb-{program}", ns, program)
         rules = [{"apiGroups": [""], "resources": ["services", "nodes"], "verbs": ["get", "list", "watch"]}]
         ref = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": f"metallb:{program}"}
-        yield obj(RBAC, "ClusterRole", f"metallb:{program}", None, rules=rules)
+        yield obj(RBAC, "ClusterRole", f"metallb:{program}", None, rules=speaker_rules("ClusterRole") if program == "speaker" else rules)
         yield obj(RBAC, "ClusterRoleBinding", f"metallb:{program}", None, roleRef=ref, subjects=[subject])
     for name, program in (("metallb-controller", "controller"), ("metallb-pod-lister", "speaker")):
         subject = {"kind": "ServiceAccount", "name": f"metallb-{program}", "namespace": ns}
         rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]
         ref = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name}
-        yield obj(RBAC, "Role", name, ns, rules=rules)
+        yield obj(RBAC, "Role", name, ns, rules=speaker_rules("Role") if program == "speaker" else rules)
         yield obj(RBAC, "RoleBinding", name, ns, roleRef=ref, subjects=[subject])
 
 

@@ -71,16 +71,25 @@ def pack(directory, name, files, links=(), **config):
     return file
 
 
-def _backends(directory):
-    script = PROJECT / "tests/cluster/images/backend.py"
+def pack_busybox(directory, name, *command):
+    """Like pack(), for an image that runs one command of BusyBox."""
+    return pack(directory, name, _programs("busybox"), Cmd=[f"{BIN}/busybox", *command])
+
+
+def pack_python(directory, name, script, files=(), env=(), **config):
+    """Like pack(), for an image that runs a Python script, with the modules that the script imports."""
     imports = re.findall(r"^(?:import|from) .*", script.read_text(), re.MULTILINE)
     report = "for m in list(sys.modules.values()): print(getattr(m, '__file__', ''), getattr(m, '__cached__', ''))"
     modules = _output(sys.executable, "-ISc", "\n".join([*imports, "import sys, encodings.idna", report])).split()
     modules.append(f"{sysconfig.get_path('stdlib')}/os.py")  # Python locates its library by this file.
-    files = {path: path for path in modules if pathlib.Path(path).is_file()}
-    files.update({f"{BIN}/python3": sys.executable, "/backend": script})
-    return [pack(directory, name, files, Cmd=["python3", "-S", "/backend"], StopSignal=signal,
-                 Env=["PORT=80", f"PATH={BIN}", f"PYTHONHOME={sys.base_prefix}"])
+    files = {**dict(files), **{path: path for path in modules if pathlib.Path(path).is_file()}}
+    files.update({f"{BIN}/python3": sys.executable, f"/{script.stem}": script})
+    return pack(directory, name, files, Entrypoint=["python3", "-S", f"/{script.stem}"],
+                Env=[*env, f"PATH={BIN}", f"PYTHONHOME={sys.base_prefix}"], **config)
+
+
+def _backends(directory):
+    return [pack_python(directory, name, PROJECT / "tests/cluster/images/backend.py", env=["PORT=80"], StopSignal=signal)
             for name, signal in (("nginx:stable", "SIGKILL"), ("ingress:stable", "SIGTERM"))]
 
 
@@ -93,7 +102,7 @@ def for_all_nodes(directory, assets, version):
     proxy = _programs(assets / "kube-proxy", "nft", "conntrack", *iptables)
     proxy.update({str(path): path for path in pathlib.Path("/usr/lib").glob("*/xtables/*.so")})
     return [
-        pack(directory, pause, _programs("busybox"), Cmd=[f"{BIN}/busybox", "sleep", "2000000000"]),
+        pack_busybox(directory, pause, "sleep", "2000000000"),
         pack(directory, "busybox:stable", _programs("busybox"), applets, Cmd=["/bin/sh"]),
         pack(directory, f"registry.k8s.io/kube-proxy:{version}", proxy),
         *_backends(directory),

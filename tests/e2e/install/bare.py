@@ -15,17 +15,21 @@ from tests.support.gossip.peers import build_mlpeer
 ROOT = pathlib.Path(PROJECT)
 
 
-def bare_cluster(other_images):
-    """Returns a cluster with stand-ins for MetalLB's images, unless `other_images` replaces them."""
+def bare_images():
+    """Returns our image, the test images, and stand-ins for MetalLB's images."""
     old = {"/speaker": str(ROOT / "tests/e2e/install/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
-    images = {
+    return {
         "metallb-c": {**host_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
         "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
         "frr-k8s": {"files": {"/frr-k8s": str(ROOT / "tests/e2e/install/fake_frr_k8s.py")}, "entrypoint": ["/usr/bin/python3", "-I", "/frr-k8s"]},
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
         **helper_images(),
     }
-    return Cluster(nodes=2, images=images | other_images, faults=False)
+
+
+def bare_cluster(other_images):
+    """Returns a cluster with bare_images(), unless `other_images` replaces them."""
+    return Cluster(nodes=2, images=bare_images() | other_images, faults=False)
 
 
 @pytest.fixture(name="bare", scope="module")

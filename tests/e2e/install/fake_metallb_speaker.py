@@ -5,6 +5,7 @@ The fake gossips with MetalLB's key and replies for each VIP in $ADDRESSES for w
 On SIGTERM it leaves the memberlist cluster and exits, like the real speaker.
 """
 
+import contextlib
 import hashlib
 import json
 import os
@@ -33,6 +34,7 @@ def start_gossip():
     secret = pathlib.Path("/etc/ml_secret_key/secretkey").read_bytes()
     key = (secret + hashlib.sha256(b"").digest())[:32]
     keyfile = pathlib.Path("/tmp", f"key-{NODE}")
+    keyfile.parent.mkdir(exist_ok=True)
     keyfile.write_text(f"hex:{key.hex()}\n")
     peers = ",".join(f"{ip}:7946" for ip in os.environ["PEERS"].split(",") if ip != HOST)
     argv = ["/mlpeer", "-name", NODE, "-bind", HOST, "-keyfile", str(keyfile), "-join", peers, "-join-retry"]
@@ -63,6 +65,14 @@ def respond_to_arp():
             sock.send(frame[6:12] + mac + frame[12:20] + b"\0\2" + mac + frame[38:42] + frame[22:32])
 
 
+def respond_to_probes():
+    with socket.create_server(("127.0.0.1", 17472)) as server:
+        while True:
+            with contextlib.suppress(ConnectionError), server.accept()[0] as connection:
+                connection.recv(4096)
+                connection.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+
 def main():
     process = start_gossip()
 
@@ -75,6 +85,7 @@ def main():
     signal.signal(signal.SIGTERM, leave)
     threading.Thread(target=track_members, args=(process,), daemon=True).start()
     threading.Thread(target=respond_to_arp, daemon=True).start()
+    threading.Thread(target=respond_to_probes, daemon=True).start()
     while True:
         signal.pause()
 

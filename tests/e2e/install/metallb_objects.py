@@ -12,7 +12,7 @@ from tests.helm import metallb
 TOLERATION = {"key": "dedicated", "operator": "Exists"}
 
 
-def metallb_objects(cluster, vips):
+def metallb_objects(node_ips, vips):
     """Yields the objects of MetalLB's manifest, with a toleration and an excluded interface added."""
     def obj(version, kind, name, **rest):
         return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, **rest}
@@ -22,7 +22,8 @@ def metallb_objects(cluster, vips):
         ("controller", "Role", "controller"), ("controller", "ClusterRole", "metallb-system:controller"),
         ("speaker", "Role", "pod-lister"), ("speaker", "ClusterRole", "metallb-system:speaker"),
     ):
-        yield obj(metallb.RBAC, kind, role, rules=[{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
+        rules = metallb.speaker_rules(kind) if program == "speaker" else [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]
+        yield obj(metallb.RBAC, kind, role, rules=rules)
         yield obj(metallb.RBAC, f"{kind}Binding", role, roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role},
                   subjects=[{"kind": "ServiceAccount", "name": program, "namespace": SYSTEM}])
     yield obj("v1", "Secret", "metallb-webhook-cert")
@@ -30,7 +31,7 @@ def metallb_objects(cluster, vips):
     yield obj("v1", "Service", "metallb-webhook-service",
               spec={"ports": [{"port": 443, "targetPort": 9443}], "selector": {"component": "controller"}})
     yield metallb.webhooks(SYSTEM)
-    for of_chart in metallb.programs(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], vips):
+    for of_chart in metallb.programs(SYSTEM, node_ips, vips):
         pod = of_chart["spec"]["template"]["spec"]
         name = pod["serviceAccountName"] = pod["containers"][0]["name"]
         if name == "speaker":
@@ -46,7 +47,8 @@ def metallb_objects(cluster, vips):
 
 def install_metallb(cluster, vips):
     """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
-    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(cluster, vips))}
+    node_ips = [plan.ip4 for plan in cluster.node_plans]
+    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(node_ips, vips))}
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml"], files)
     wait_established(cluster, "crd", "--all")

@@ -25,7 +25,7 @@ class StandIn:
         """Writes the chart and the manifest to the administrator's directory."""
         specs = {node: site.frr_spec(node, site.anycast, vip) for node, vip in site.local.items()}
         stand_in_chart.write(site.admin.directory / OLD_CHART, site.cluster, site.layer2, specs, site.admin.bgp == NATIVE)
-        objects = list(metallb_objects(site.cluster, site.layer2))
+        objects = list(metallb_objects([plan.ip4 for plan in site.cluster.node_plans], site.layer2))
         if specs:
             by_kind = {obj["kind"]: obj for obj in objects}
             by_kind["DaemonSet"]["spec"]["template"]["spec"]["containers"].append(stand_in_chart.sidecar(specs))

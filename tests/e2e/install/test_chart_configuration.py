@@ -490,7 +490,7 @@ def test_migrate_with_gitops(cluster, source):
     if source == "chart":
         old, new = metallb.objects(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], ips), chart.objects(chart.run())
     else:
-        old, new = list(metallb_objects(cluster, ips)), chart.kustomized("default")
+        old, new = list(metallb_objects([plan.ip4 for plan in cluster.node_plans], ips)), chart.kustomized("default")
         old += [obj for obj in new if obj["kind"] == "Namespace"]
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     sync(cluster, old)
