@@ -542,9 +542,9 @@ def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
     admin.cluster.apply({"apiVersion": "metallb.io/v1beta1", "kind": "BFDProfile",
                          "metadata": {"name": "own", "namespace": SYSTEM, "annotations": {options: "Delete=false"}}})
     set_automated_sync(None)
-    admin.follow("how-to/migration", "Roll back with GitOps")
+    admin.follow("how-to/migration-rollback", "Roll back with GitOps")
     assert admin.cluster.get("BFDProfile", "own", SYSTEM)["metadata"]["annotations"][options] == "Delete=false"
-    for line in docs.steps("how-to/migration", "Roll back to MetalLB's chart")[2]:
+    for line in docs.steps("how-to/migration-rollback", "Roll back to MetalLB's chart")[2]:
         admin.run(line)
     shutil.rmtree(argo.clone / "metallb/chart")
     chart = metallb.write(argo.clone / "metallb/chart", SYSTEM, [], [])

@@ -13,9 +13,14 @@ from tests.kubeadm import docs, release
 from tests.kubeadm.node import run_shell
 
 
+def page_of(heading):
+    """Returns the page of the migration guide that has this section."""
+    return "how-to/migration-rollback" if heading.startswith(("Roll back", "Move BGP back")) else "how-to/migration"
+
+
 def documented(heading, *steps):
     """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
-    found = docs.steps("how-to/migration", heading)
+    found = docs.steps(page_of(heading), heading)
     return [line for step in steps or found for line in found[step] if line.startswith(("kubectl ", "if kubectl "))]
 
 

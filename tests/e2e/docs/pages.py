@@ -54,7 +54,7 @@ class Page:
         return [*self.spans, *(line for line, _ in self.commands())]
 
     def anchors(self):
-        found = set()
+        found = set(re.findall(r'<a id="([\w-]+)"></a>', self.text))
         for title in re.findall(r"^#+ (.*)$", "\n".join(self.prose), re.MULTILINE):
             slug = re.sub(r"[^\w\- ]", "", re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", title).lower()).strip().replace(" ", "-")
             found.add(slug if slug not in found else f"{slug}-1")

@@ -233,6 +233,15 @@ def test_checks_detect_mistakes(check, text):
     assert len(list(check(Page(ROOT / "docs/page.md", f"# Page\n\n{text}\n")))) == 1
 
 
+@pytest.mark.parametrize("name", ["migration.md", "migration-rollback.md"])
+def test_references_to_steps_link_to_those_steps(name):
+    page = read(ROOT / "docs/how-to" / name)
+    text, link = "\n".join(page.prose), r"\[[Ss]tep (\d)[^]]*\]\(([^)#]*)#([^)]+)\)"
+    assert not re.findall(r".*\b[Ss]teps? \d.*", re.sub(link, "", text))
+    for number, file, anchor in re.findall(link, text):
+        assert f'\n{number}. <a id="{anchor}"></a>' in read(page.path.parent / (file or name)).text, anchor
+
+
 def test_every_metric_is_listed():
     listed = read(ROOT / "docs/reference/metrics.md").text
     assert not [name for name in sorted(metrics()) if f"`{name}`" not in listed]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows docs/how-to/migration.md with each tool. Flux and Argo CD are replayed with Helm and kubectl.
+"""Follows docs/how-to/migration.md and migration-rollback.md with each tool. Flux and Argo CD are replayed with Helm and kubectl.
 
 Every class has these steps: install MetalLB, prepare, upgrade, finish, and roll back. The guide's commands run as printed,
 except that MetalLB's chart is a directory, and that a wait which is meant to fail gets a short timeout.
@@ -11,7 +11,7 @@ import shutil
 
 import yaml
 
-from tests.e2e.cli.migration_guide import carry_over_settings
+from tests.e2e.cli.migration_guide import carry_over_settings, page_of
 from tests.e2e.docs.steps import paste, step
 from tests.e2e.install.chart_lab import environment
 from tests.e2e.install.old_metallb import FRR_K8S, NATIVE, OLD_CHART, OLD_MANIFEST
@@ -19,7 +19,7 @@ from tests.e2e.lab import SYSTEM
 from tests.helm import chart
 from tests.kubeadm import docs
 
-PAGE = "how-to/migration"
+PAGE, ROLLBACK = "how-to/migration", "how-to/migration-rollback"
 ONE_NODE, FROM_CHART, REPLACE = "With BGPPeers, move one node first", "Migrate from MetalLB's chart", "Replace MetalLB"
 MOVE, MOVE_BACK = "Move BGP from the bundled frr-k8s", "Move BGP back to the bundled frr-k8s"
 PROTECT = "Protect frr-k8s from pruning"
@@ -30,7 +30,7 @@ TRACKING = "argocd.argoproj.io/tracking-id"
 
 def inline(heading, start):
     """Returns the inline code in a section that begins with `start`, or ""."""
-    return next((span for span in re.findall(r"`([^`\n]+)`", docs.section(PAGE, heading)) if span.startswith(start)), "")
+    return next((span for span in re.findall(r"`([^`\n]+)`", docs.section(page_of(heading), heading)) if span.startswith(start)), "")
 
 
 class Admin:
@@ -75,7 +75,7 @@ class Admin:
 
     def follow(self, heading, *numbers):
         """Runs the numbered steps of a section, or else its unnumbered commands."""
-        return self.run(*([step(PAGE, heading, number) for number in numbers] or docs.commands(PAGE, heading)))
+        return self.run(*([step(page_of(heading), heading, number) for number in numbers] or docs.commands(page_of(heading), heading)))
 
     def wait(self, command):
         """Runs a guide's command that waits for the rollout, which cannot finish with a missing image."""
@@ -139,7 +139,7 @@ class Helm(Admin):
         if self.bgp == FRR_K8S:
             self.follow(MOVE_BACK, 1, 2, 3)
         if self.bgp == NATIVE:
-            self.run(f"{step(PAGE, TO_CHART, 3).strip()} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
+            self.run(f"{step(ROLLBACK, TO_CHART, 3).strip()} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
             check_first_node()
         self.follow(TO_CHART, 3)
 
@@ -185,7 +185,7 @@ class ArgoCd(Admin):
         if self.bgp:
             self.reconcile(self.directory / OLD_CHART, ON_DELETE)
         if self.bgp == FRR_K8S:
-            self.run(step(PAGE, MOVE_BACK, 1).splitlines()[1])
+            self.run(step(ROLLBACK, MOVE_BACK, 1).splitlines()[1])
             self.follow(MOVE_BACK, 2, 3)
         if self.bgp == NATIVE:
             self.follow(ONE_NODE, 1)
@@ -292,6 +292,3 @@ class ManifestWithGitOps(Kubectl):
     def roll_back(self, check_first_node):
         self.follow(WITH_GITOPS)
         super().roll_back(check_first_node)
-
-    def finish_rollback(self):
-        self.run(step(PAGE, TO_MANIFESTS, 4).splitlines()[-1])

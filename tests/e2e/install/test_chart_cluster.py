@@ -53,7 +53,7 @@ def migration_commands(helm, directory):
 
 def rollback_commands(helm, directory, *numbers):
     """Returns the commands of the given steps. install_metallb() provides metallb/metallb as a path, so no repository is added."""
-    steps = docs.steps("how-to/migration", "Roll back to MetalLB's chart")
+    steps = docs.steps("how-to/migration-rollback", "Roll back to MetalLB's chart")
     version = re.search(r"^VERSION: (.*)", (directory / "old-release.txt").read_text(), re.MULTILINE)[1]
     return [for_helm(helm, directory, line.replace("$OLD_VERSION", version))
             for number in numbers for line in steps[number] if not line.startswith("helm repo add")]

@@ -523,6 +523,6 @@ def test_migrate_with_gitops(cluster, source):
                          and (target is old or is_registered(cluster)), 180, f"speakers from {image}")
         wait_for_http(cluster, ips)
         assert assigned(cluster) == before
-    *_, delete_secrets = documented(rollback, 4)
-    shell(cluster, delete_secrets)
+    for line in documented(rollback, 4):
+        shell(cluster, line)
     assert not [secret for secret in cluster.api.list("Secret", SYSTEM) if secret["metadata"]["name"].endswith("memberlist-keys")]

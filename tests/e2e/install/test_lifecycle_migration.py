@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The migration from MetalLB and the rollback in docs/how-to/migration.md: each VIP has one owner after every step.
+"""The procedures of docs/how-to/migration.md and migration-rollback.md: each VIP has one owner after every step.
 
 MetalLB's speakers are simulated by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. MetalLB's
 controller is an idle Deployment, and the test writes the Service status and the gossip Secret.

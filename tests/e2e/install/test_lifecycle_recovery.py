@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What docs/how-to/migration.md says to do when a step of the rollback to MetalLB fails."""
+"""What docs/how-to/migration-rollback.md says to do when a step of the rollback to MetalLB fails."""
 
 from tests.cluster import workloads
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files

@@ -16,7 +16,7 @@ from tests.e2e.install.bare import bare_cluster
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
 from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, installed, migrate, roll_back, stall
 from tests.e2e.install.migrations import (
-    ONE_NODE, PAGE, TO_CHART, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
+    ONE_NODE, PAGE, ROLLBACK, TO_CHART, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
 )
 from tests.e2e.install.old_metallb import NATIVE, Real, StandIn
 from tests.e2e.lab import SYSTEM
@@ -115,7 +115,7 @@ def test_rollback_starts_over_after_a_failure(cluster, tmp_path):
         time_out(site)
         site.admin.follow(TO_CHART, 1, 2)
         limit_deployments(site)
-        assert "exceeded quota" in site.admin.run_failing(step(PAGE, TO_CHART, 3).strip())
+        assert "exceeded quota" in site.admin.run_failing(step(ROLLBACK, TO_CHART, 3).strip())
         cluster.api.delete("ResourceQuota", "deployments", SYSTEM)
         roll_back(site, "again")
 
