@@ -14,21 +14,19 @@
 #define ORIGINAL_VALUES_PATH                                                                       \
 	"/metadata/annotations/metallb.io~1original-values" /* RENDER_ORIGINAL_VALUES */
 
+#define NODE_SELECTOR "nodeSelector"
+
 static const struct field {
 	const char *name;
-	size_t offset; /* in struct metallb_pods */
+	size_t offset; /* in struct metallb_pods, except for NODE_SELECTOR */
 	bool of_container;
 } fields[] = {
 	{"affinity", offsetof(struct metallb_pods, affinity), false},
+	{NODE_SELECTOR},
 	{"priorityClassName", offsetof(struct metallb_pods, priority_class_name), false},
 	{"resources", offsetof(struct metallb_pods, resources), true},
 	{"runtimeClassName", offsetof(struct metallb_pods, runtime_class_name), false},
 };
-
-static bool is_overridden(const struct metallb *m, const struct field *f)
-{
-	return m && **(const char *const *)((const char *)&m->controller + f->offset);
-}
 
 static struct json_object *pod_spec(struct json_object *deployment)
 {
@@ -57,20 +55,54 @@ static struct json_object *original_values(struct json_object *live)
 	return NULL;
 }
 
+/* Returns the node selector that the administrator has set, or NULL. The caller owns it. */
+static struct json_object *original_selector(struct json_object *live)
+{
+	_cleanup_(json_putp) struct json_object *before = original_values(live);
+	struct json_object *selector;
+
+	if (!json_object_object_get_ex(before, NODE_SELECTOR, &selector))
+		selector = kube_json_get(pod_spec(live), NODE_SELECTOR);
+	return json_object_is_type(selector, json_type_object) ? json_object_get(selector) : NULL;
+}
+
+/*
+ * A selector that adds nothing is no override. If we applied it, restoring the original would
+ * change nothing, so we would remain the field's manager, and the next apply would delete it.
+ */
+static bool extends_selector(const struct metallb *m, struct json_object *live)
+{
+	_cleanup_(json_putp) struct json_object *original = original_selector(live);
+	const struct labels *wanted = &m->controller_node_selector;
+
+	for (size_t i = 0; i < wanted->n; i++)
+		if (!kube_json_get(original, wanted->items[i].key) ||
+		    !json_is(original, wanted->items[i].key, wanted->items[i].value))
+			return true;
+	return false;
+}
+
+static bool is_overridden(const struct metallb *m, const struct field *f, struct json_object *live)
+{
+	if (m && strcmp(f->name, NODE_SELECTOR) == 0)
+		return extends_selector(m, live);
+	return m && **(const char *const *)((const char *)&m->controller + f->offset);
+}
+
 static bool has_variables(const struct render_deployment *d)
 {
 	return *d->backend || *d->frrk8s_namespace;
 }
 
-static bool has_no_overrides(const struct metallb *m, const struct render_deployment *d)
+static bool has_no_overrides(const struct metallb *m, const struct render_deployment *d,
+			     struct json_object *live)
 {
 	if (has_variables(d))
 		return false;
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-		if (is_overridden(m, &fields[i]))
+		if (is_overridden(m, &fields[i], live))
 			return false;
-	return !m || (m->controller.annotations.n == 0 && m->controller_node_selector.n == 0 &&
-		      !*m->controller_tolerations);
+	return !m || (m->controller.annotations.n == 0 && !*m->controller_tolerations);
 }
 
 /* Returns the original values of the overridden fields as JSON. The caller frees it. */
@@ -83,7 +115,7 @@ static char *save_original_values(const struct metallb *m, const struct render_d
 		const struct field *f = &fields[i];
 		struct json_object *value = NULL;
 
-		if (!is_overridden(m, f))
+		if (!is_overridden(m, f, live))
 			continue;
 		if (!json_object_object_get_ex(before, f->name, &value))
 			value = kube_json_get(parent_of(f, live, d->container), f->name);
@@ -109,10 +141,27 @@ static void add_container(struct json_object *spec, const struct metallb *m,
 	render_env_var(container_spec, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
 }
 
+/* Server-side apply replaces a node selector as a whole, so ours includes the original entries. */
+static void add_overrides(struct json_object *template, const struct metallb *m,
+			  const struct render_deployment *d, struct json_object *live)
+{
+	const struct labels none = {0}, *selector = &none;
+
+	if (extends_selector(m, live)) {
+		_cleanup_(json_putp) struct json_object *original = original_selector(live);
+		struct json_object *copy =
+			original ? json_tokener_parse(render_text(original)) : NULL;
+
+		json_set(render_at(template, "spec"), "{%s?:%p}", NODE_SELECTOR, copy);
+		selector = &m->controller_node_selector;
+	}
+	render_pods(template, d->container, &m->controller, selector, m->controller_tolerations);
+}
+
 struct json_object *render_deployment(const struct metallb *m, const struct render_deployment *d,
 				      struct json_object *live)
 {
-	bool no_overrides = has_no_overrides(m, d);
+	bool no_overrides = has_no_overrides(m, d, live);
 	struct json_object *o, *template;
 	char checksum[24];
 
@@ -129,8 +178,7 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 	template = render_at(o, "spec.template");
 	add_container(render_at(template, "spec"), m, d);
 	if (m)
-		render_pods(template, d->container, &m->controller, &m->controller_node_selector,
-			    m->controller_tolerations);
+		add_overrides(template, m, d, live);
 	render_set_checksum(o, checksum);
 	return o;
 }
@@ -175,7 +223,7 @@ bool render_restore_patch(const struct metallb *m, const struct render_deploymen
 	size_t n = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
-		if (is_overridden(m, &fields[i]) ||
+		if (is_overridden(m, &fields[i], live) ||
 		    !json_object_object_get_ex(before, fields[i].name, &value))
 			continue;
 		restore_field(&fields[i], value, live, d->container, patch);

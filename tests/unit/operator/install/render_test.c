@@ -584,6 +584,37 @@ static void test_controller(void **state)
 #define SAVED(json) "'" RENDER_ORIGINAL_VALUES "':'" json "'"
 #define RESOURCES   "{'controllerConfig':{'resources':{'limits':{'cpu':'1'}}}}"
 
+#define LINUX          ",'nodeSelector':{'os':'linux'}"
+#define SAVED_SELECTOR "'" RENDER_CHECKSUM "':'1'," SAVED("{\"nodeSelector\":{\"os\":\"linux\"}}")
+#define EXTENDED       PODS(SAVED_SELECTOR, ",'nodeSelector':{'os':'linux','a':'b'}")
+#define RESTORE_SELECTOR                                                                           \
+	",{'op':'add','path':'/spec/template/spec/nodeSelector','value':{'os':'linux'}},"          \
+	"{'op':'remove','path':'/metadata/annotations/metallb.io~1original-values'}]"
+
+static void test_node_selector_is_extended(void **state)
+{
+	static const struct {
+		const char *spec, *live, *want;
+	} cases[] = {
+		{"{'controllerNodeSelector':{'a':''}}", PODS("", LINUX), "{'os':'linux','a':''}"},
+		{"{'controllerNodeSelector':{'c':'d'}}", EXTENDED, "{'os':'linux','c':'d'}"},
+		{"{'controllerNodeSelector':{'os':'other'}}", EXTENDED, "{'os':'other'}"},
+		{"{'controllerNodeSelector':{'a':'b'}}", PODS(SAVED("{\"nodeSelector\":1}"), ""),
+		 "{'a':'b'}"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct render_deployment d = {"ns", "controller", "controller", "", ""};
+		struct metallb *m = resource(cases[i].spec);
+		_cleanup_(json_putp) json_object *live = json_tokener_parse(cases[i].live);
+		_cleanup_(json_putp) json_object *o = render_deployment(m, &d, live);
+
+		assert_json_text(lookup(o, "spec.template.spec.nodeSelector"), cases[i].want);
+		resource_free(m);
+	}
+}
+
 /* Overridden values are saved, and restored when the override is removed. */
 static void test_original_values_are_restored(void **state)
 {
@@ -594,6 +625,10 @@ static void test_original_values_are_restored(void **state)
 		{RESOURCES, PODS("", ""), "{'resources':{'requests':{}}}", ""},
 		{"{'controllerConfig':{'priorityClassName':'x'}}", PODS("", ""),
 		 "{'priorityClassName':null}", ""},
+		{"{'controllerNodeSelector':{'a':'b'}}", PODS("", LINUX),
+		 "{'nodeSelector':{'os':'linux'}}", ""},
+		{"{}", EXTENDED, NULL, RESTORE_SELECTOR},
+		{"{'controllerNodeSelector':{'os':'linux'}}", EXTENDED, NULL, RESTORE_SELECTOR},
 		/* A saved original value is never overwritten. */
 		{RESOURCES, PODS("'" RENDER_CHECKSUM "':'1'," SAVED("{\"resources\":1}"), ""),
 		 "{'resources':1}", ""},
@@ -719,6 +754,7 @@ int main(void)
 		cmocka_unit_test(test_drift),
 		cmocka_unit_test(test_replace),
 		cmocka_unit_test(test_controller),
+		cmocka_unit_test(test_node_selector_is_extended),
 		cmocka_unit_test(test_original_values_are_restored),
 		cmocka_unit_test(test_webhooks_follow_the_operator),
 		cmocka_unit_test(test_gossip_keys),
