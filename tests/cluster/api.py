@@ -43,6 +43,7 @@ KINDS = {
     "BGPAdvertisement": ("metallb.io/v1beta1", "bgpadvertisements", True),
     "BGPPeer": ("metallb.io/v1beta2", "bgppeers", True),
     "BFDProfile": ("metallb.io/v1beta1", "bfdprofiles", True),
+    "PodDisruptionBudget": ("policy/v1", "poddisruptionbudgets", True),
     "Community": ("metallb.io/v1beta1", "communities", True),
     "ConfigurationState": ("metallb.io/v1beta1", "configurationstates", True),
     "ServiceL2Status": ("metallb.io/v1beta1", "servicel2statuses", True),

@@ -55,6 +55,11 @@ def test_chart_is_a_variable(path):
         assert '"$CHART"' in line or " metallb/metallb " in line or "config/helm --kube-context kind-" in line
 
 
+@pytest.mark.parametrize("path", GUIDES, ids=lambda path: str(path.relative_to(ROOT)))
+def test_no_command_changes_all_objects_of_a_kind(path):
+    assert not re.findall(r"kubectl (?:-n \S+ )?(?:annotate|delete|label|patch|scale|taint) [^|&\n]* (?:--all|-A)\b.*", read(path).text)
+
+
 @pytest.mark.parametrize("text", [
     "hack/demo  # shows a failover",
     "# first\n    ls",

@@ -40,7 +40,7 @@ def shell(cluster, line):
 
 def speakers(cluster):
     """Returns {node: image} for all Ready speakers, including MetalLB's."""
-    pods = cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"}) or cluster.pods(SYSTEM, component="speaker")
+    pods = cluster.pods(SYSTEM, **{"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker"}) or cluster.pods(SYSTEM, component="speaker")
     return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
 
 

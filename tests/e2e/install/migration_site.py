@@ -11,6 +11,7 @@ from tests.e2e.bgp.bgp_lab import MY_ASN, POOL4
 from tests.e2e.cli.doctor import run_doctor
 from tests.e2e.install import stand_in_chart
 from tests.e2e.install.bare import ROOT, addresses, custom, preassigned_ips, service
+from tests.e2e.install.bystanders import Bystanders
 from tests.e2e.install.chart_lab import speakers
 from tests.e2e.install.old_metallb import FRR_K8S
 from tests.e2e.lab import SYSTEM, pod_ready, repeat_write
@@ -185,7 +186,9 @@ def installed(admin):
     site = Site(admin)
     try:
         site.install()
+        bystanders = Bystanders(admin.cluster, admin.node.name)
         yield site
+        bystanders.assert_unchanged()
     finally:
         site.router.kill(signal.SIGTERM)  # removes its routes
         site.router.close()

@@ -202,7 +202,7 @@ class Flux(ArgoCd):
     def reconcile(self, source, values, forced=False):
         """Like helm-controller, compares the chart and values with the newest revision, whatever has happened to the cluster."""
         values, metadata = self.old.values | values, yaml.safe_load((source / "Chart.yaml").read_text())
-        for release in json.loads(self.run(f"helm list -n {SYSTEM} -o json")):
+        for release in json.loads(self.run(f"helm list -n {SYSTEM} --filter '^{self.release}$' -o json")):
             if release["chart"].rpartition("-")[0] != metadata["name"]:
                 self.run(f"helm uninstall {self.release} -n {SYSTEM} --wait")
             elif not forced and self.applied == (source, values):

@@ -185,13 +185,23 @@ def move(site, install_metallb_c):
     assert site.has_all_ips()
 
 
+def annotate_services(site):
+    """Runs step 1 beside a Service whose status another controller has written."""
+    site.service("cloud", selector={"app": "none"}, annotations={"metallb.io/address-pool": "none"}, **site.class_field)
+    site.api.patch("Service", "cloud", {"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}}, site.namespace, "status")
+    site.follow(RETURN, 1)
+    cloud = site.get("cloud")
+    assert cloud["status"]["loadBalancer"]["ingress"] and THEIRS not in cloud["metadata"]["annotations"]
+    site.api.delete("Service", "cloud", site.namespace)
+
+
 def go_back(site, uninstall_step):
     site.service("newer", selector={"app": "web"}, ipFamilyPolicy="RequireDualStack", **site.class_field)
     site.ips["newer"] = site.wait_addresses("newer", 2)
     for ip in site.ips["newer"]:
         site.wait_served(ip)
     with site.traffic():
-        site.follow(RETURN, 1)
+        annotate_services(site)
         site.follow(RETURN, 2)
         site.wait_running("kube-vip")
         site.announce()
