@@ -22,6 +22,10 @@
 #define HANDOVER_TIME (10 * USEC_PER_SEC)
 
 #define FIX_EGRESS "check that NetworkPolicies let the pod reach the API server"
+#define FIX_OLD_SPEAKERS                                                                           \
+	"finish the rollout or roll back, and meanwhile delete the pod of any MetalLB speaker "    \
+	"that restarts; with Helm or Flux, an upgrade with speaker.updateStrategy.type=OnDelete "  \
+	"restores the permissions"
 
 /* Clamps an int32 API field to 0..INT32_MAX, because API responses are untrusted. */
 static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
@@ -584,7 +588,12 @@ void check_rbac(struct checker *ck)
 		else if (json_flag(r, "allowed")) {
 			if (*account != '\0')
 				n_reviewed++;
-		} else if (*account)
+		} else if (json_flag(r, "ofMetalLB"))
+			check_report_on(ck, about, BAD, FIX_OLD_SPEAKERS,
+					"MetalLB's remaining speakers would keep their VIPs but "
+					"announce nothing after a restart: %s cannot {}",
+					account);
+		else if (*account)
 			check_report_on(ck, about, BAD, FIX_INSTALL, "%s cannot {}", account);
 		else
 			check_report_on(ck, about, NOTE, NULL, "the current user cannot {}");

@@ -315,8 +315,9 @@ static void review_permission(struct fetch *fetch, struct json_object *r)
 	_cleanup_(buf_fini) struct buf body = {0};
 
 	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
-	q->permission = json_append(fetch->facts->permissions, "{'account'?:%s, 'permission':%p}",
-				    account, format_permission(r));
+	q->permission = json_append(
+		fetch->facts->permissions, "{'account'?:%s, 'permission':%p, 'ofMetalLB'?:%p}",
+		account, format_permission(r), json_object_get(kube_json_get(r, "ofMetalLB")));
 	if (*account) {
 		_cleanup_free_ char *user =
 			xasprintf("system:serviceaccount:%s:%s", fetch->facts->ns, account);
@@ -349,6 +350,20 @@ static void review_user_permissions(struct fetch *fetch)
 			review_permission(fetch, r);
 			json_object_put(r);
 		}
+}
+
+/* Checks whether the speakers of MetalLB that have outlived their DaemonSet could start again. */
+static void review_old_speakers(struct fetch *fetch)
+{
+	const struct facts *f = fetch->facts;
+
+	if (workload_find_metallb(f, FACT_DAEMONSETS))
+		return;
+	_cleanup_(json_putp) json_object *permissions =
+		permissions_of_metallb_speakers(f->results[FACT_PODS].value, f->ns);
+
+	json_for_each (permissions, permission)
+		review_permission(fetch, permission);
 }
 
 /* Returns whether the installation uses the permissions in a file of config/rbac. */
@@ -396,6 +411,7 @@ static bool review_permissions(struct fetch *fetch, struct err *err)
 	json_for_each (permissions, permission)
 		review_permission(fetch, permission);
 	json_object_put(permissions);
+	review_old_speakers(fetch);
 	review_user_permissions(fetch);
 	return true;
 }

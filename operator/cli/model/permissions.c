@@ -144,3 +144,27 @@ struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 	json_object_put(ex.docs);
 	return ex.out;
 }
+
+struct json_object *permissions_of_metallb_speakers(struct json_object *pods, const char *ns)
+{
+	/* Every MetalLB that can gossip with our speakers lists these; newer versions list more. */
+	const struct {
+		const char *resource, *ns;
+	} lists[] = {{"namespaces", ""}, {"configmaps", ns}, {"secrets", ns}};
+	json_object *out = json_new("[]");
+	const char *image;
+
+	json_for_each (pods, pod) {
+		const char *account = json_str_at(pod, "spec", "serviceAccountName");
+
+		if (workload_classify(pod, &image) != WORKLOAD_METALLB_SPEAKER || !*account ||
+		    *kube_meta_str(pod, "deletionTimestamp") || json_find(out, "account", account))
+			continue;
+		for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
+			json_append(out,
+				    "{'account':%s, 'verb':'list', 'resource':%s, 'namespace':%s, "
+				    "'ofMetalLB':true}",
+				    account, lists[i].resource, lists[i].ns);
+	}
+	return out;
+}

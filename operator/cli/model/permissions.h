@@ -22,5 +22,10 @@ struct json_object *permissions_name_map(struct json_object *deployment,
  */
 struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 					  struct json_object *names, struct err *err);
+/*
+ * Returns, in the same format and with "ofMetalLB": true, permissions without which MetalLB's
+ * speakers in the PodList cannot finish starting. The caller owns the result.
+ */
+struct json_object *permissions_of_metallb_speakers(struct json_object *pods, const char *ns);
 
 #endif

@@ -21,6 +21,7 @@ OURS, THEIRS = "metallb-c", "metallb/speaker"  # parts of the speakers' image na
 STALL_S = 20  # longer than frr-k8s needs to close a session, and than a speaker waits for its sessions
 GAP_S = STALL_S / 2  # tells a handover from an outage that lasts as long as a stall
 BFD = " profile slow\n  receive-interval 1000\n  transmit-interval 1000\n !\n"
+UNAUTHORIZED = "announce nothing after a restart"  # doctor about MetalLB's speakers
 RELEASE_KINDS = "deployments,daemonsets,services,serviceaccounts,networkpolicies,roles,rolebindings,clusterroles,validatingadmissionpolicies"
 
 
@@ -87,12 +88,29 @@ class Site:
 
     def wait_for(self, image):
         """Waits until all speakers run the image, and all VIPs reply."""
+        self.cluster.wait_for(lambda: len(self.nodes_with(image)) == len(self.cluster.nodes), 180, image)
+        self.wait_for_vips()
+
+    def wait_for_vips(self):
         everyone = {node.name for node in self.cluster.nodes}
-        self.cluster.wait_for(lambda: self.nodes_with(image) == everyone, 180, image)
         if self.admin.bgp:
             self.cluster.wait_for(lambda: self.advertisers() == everyone, 120, "the routes of all nodes", interval=1)
         self.machine.flush_neighbors()
         self.cluster.wait_for(lambda: all(self.machine.curl(vip, timeout=1) for vip in self.vips.values()), 60, "all VIPs")
+
+    def restart_last_speaker(self):
+        """Kills the container, as a crash or a reboot does, and waits until the node serves its VIPs again."""
+        node = self.cluster.nodes[-1].name
+
+        def restarts():
+            (pod,) = [pod for pod in self.cluster.pods(SYSTEM) if pod["spec"]["nodeName"] == node and "speaker" in pod["metadata"]["name"]]
+            return pod_ready(pod) and sum(status["restartCount"] for status in pod["status"]["containerStatuses"])
+
+        containers = self.cluster.containers(SYSTEM, f"{self.admin.prefix}speaker", node)
+        for container in containers:
+            self.cluster.signal_container(container)
+        self.cluster.wait_for(lambda: restarts() >= len(containers), 90, "the restart")
+        self.wait_for_vips()
 
     def check_first_node(self):
         """Waits until the first node is back on MetalLB, and advertises its routes."""
@@ -208,6 +226,7 @@ def stall(site):
     assert site.drops() == drops
     output = site.doctor(1, "ErrImagePull", "MetalLB's speaker still runs on", "may be announced by")
     assert not [text for text in ("delete frr", "is not announced", "MetalLB is not running") if text in output], output
+    assert UNAUTHORIZED in output or not site.admin.prefix, output
     if site.admin.bgp:  # A reader may paste the last step too early.
         with contextlib.suppress(AssertionError):
             site.admin.finish()

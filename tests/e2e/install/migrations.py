@@ -13,7 +13,7 @@ import yaml
 
 from tests.e2e.cli.migration_guide import carry_over_settings, page_of
 from tests.e2e.docs.steps import paste, step
-from tests.e2e.install.chart_lab import environment
+from tests.e2e.install.chart_lab import environment, speakers
 from tests.e2e.install.old_metallb import FRR_K8S, NATIVE, OLD_CHART, OLD_MANIFEST
 from tests.e2e.lab import SYSTEM
 from tests.helm import chart
@@ -83,11 +83,18 @@ class Admin:
             return self.run(command)
         return self.run_failing(f"{command} --timeout=5s")
 
+    def wait_for_first_speaker(self):
+        self.cluster.wait_for(lambda: self.image in speakers(self.cluster).get(self.node.name, ""), 180, "the first new speaker")
+
+    def check_sessions(self):
+        self.wait_for_first_speaker()
+        self.follow(ONE_NODE, 3)
+
     def upgrade(self):
         """Runs the migration. With native BGP, move_first_node() and move_other_nodes() are its two halves."""
         if self.bgp == NATIVE:
             self.move_first_node()
-            self.follow(ONE_NODE, 3)
+            self.check_sessions()
             self.move_other_nodes()
         else:
             self.move_all_nodes()
@@ -272,7 +279,7 @@ class Kubectl(Admin):
             self.follow(ONE_NODE, 4)
 
     def finish_rollback(self):
-        self.follow(TO_MANIFESTS, 4)
+        self.follow(TO_MANIFESTS, 4, 5)
 
 
 class ManifestWithGitOps(Kubectl):
@@ -292,3 +299,6 @@ class ManifestWithGitOps(Kubectl):
     def roll_back(self, check_first_node):
         self.follow(WITH_GITOPS)
         super().roll_back(check_first_node)
+
+    def finish_rollback(self):
+        self.follow(TO_MANIFESTS, 4)

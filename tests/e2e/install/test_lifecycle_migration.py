@@ -135,7 +135,7 @@ def roll_back(cluster, monitor, files):
     run_with_release_files(cluster, documented("Roll back to MetalLB's manifests", 1))
     assert speakers(cluster, "metallb-c") == ours
     monitor.settled("our speakers without a DaemonSet", any_owner=True)
-    run_with_release_files(cluster, documented("Roll back to MetalLB's manifests", 3, 4), files)
+    run_with_release_files(cluster, documented("Roll back to MetalLB's manifests", 3, 4, 5), files)
     assert len(speakers(cluster, "metallb/speaker")) == len(cluster.nodes)
     monitor.settled("rolled back")
     assert cluster.get("ConfigMap", "metallb-excludel2", SYSTEM) and not cluster.kubectl("get", "pdb", "-n", SYSTEM, "-o", "name")

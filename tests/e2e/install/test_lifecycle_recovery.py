@@ -43,5 +43,5 @@ def test_recover_from_a_failed_rollback(bare):
     run_with_release_files(bare, documented("Replace MetalLB", 4))
 
     # A reader may repeat any step.
-    run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 1, 3, 3, 4, 4), files)
+    run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 1, 3, 3, 4, 4, 5, 5), files)
     assert not bare.get("MetalLB", "metallb", SYSTEM) and len(speakers(bare, "metallb/speaker")) == len(bare.nodes)

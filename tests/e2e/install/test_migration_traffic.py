@@ -4,6 +4,8 @@
 MetalLB is the release in $METALLB_UPSTREAM, or else a stand-in.
 """
 
+import contextlib
+import json
 import os
 import signal
 import subprocess
@@ -11,16 +13,17 @@ import time
 
 import pytest
 
+from tests.e2e.cli.doctor import run_doctor
 from tests.e2e.docs.steps import step
 from tests.e2e.install.bare import bare_cluster
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
-from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, installed, migrate, roll_back, stall
+from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, UNAUTHORIZED, installed, migrate, roll_back, stall
 from tests.e2e.install.migrations import (
-    ONE_NODE, PAGE, ROLLBACK, TO_CHART, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
+    ONE_NODE, PAGE, ROLLBACK, TO_CHART, TO_MANIFESTS, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
 )
-from tests.e2e.install.old_metallb import NATIVE, Real, StandIn
+from tests.e2e.install.old_metallb import NATIVE, OLD_CHART, Real, StandIn
 from tests.e2e.lab import SYSTEM
-from tests.helm import chart
+from tests.helm import chart, metallb
 from tests.support import upstream
 
 pytestmark = [chart.requires_helm(), chart.requires_helm("helm3")]
@@ -54,10 +57,12 @@ def test_refused_session_costs_one_node(cluster, tmp_path, tool):
         with site.traffic("refused", local_gap=300):
             with site.refusing():
                 admin.move_first_node()
+                admin.wait_for_first_speaker()
                 admin.run_failing(f"{step(PAGE, ONE_NODE, 3).strip()} --timeout=5s")
                 assert site.advertisers() == site.nodes_with(THEIRS) == others
-                site.doctor(1, f"session down on {admin.node.name}", f"({site.local[admin.node.name]}) is not announced")
-            admin.follow(ONE_NODE, 3)
+                output = site.doctor(1, f"session down on {admin.node.name}", f"({site.local[admin.node.name]}) is not announced")
+                assert UNAUTHORIZED in output or tool is not ArgoCd, output
+            admin.check_sessions()
             assert site.nodes_with(THEIRS) == others
         with site.traffic("forward"):
             admin.move_other_nodes()
@@ -65,6 +70,59 @@ def test_refused_session_costs_one_node(cluster, tmp_path, tool):
             admin.finish()
         site.assert_usable()
         roll_back(site, "back")
+
+
+@pytest.mark.parametrize("tool", [Helm, Kubectl])
+def test_held_speakers_survive_a_restart(cluster, tmp_path, tool):
+    """In both directions, the reader also pastes the last step too early."""
+    def belongings():
+        return set(cluster.kubectl("-n", SYSTEM, "get", "rolebindings,clusterrolebindings,secrets", "-o", "name").split())
+
+    def restart_after(last_step):
+        before = belongings()
+        with contextlib.suppress(AssertionError):
+            last_step()
+        assert belongings() >= before
+        site.restart_last_speaker()
+
+    def check_first_node():
+        site.check_first_node()
+        restart_after(lambda: admin.follow(TO_CHART if admin.prefix else TO_MANIFESTS, 4))
+
+    def can_read_secrets():
+        return admin.run(f"kubectl -n {SYSTEM} auth can-i list secrets --as system:serviceaccount:{SYSTEM}:{admin.prefix}speaker || true") == "yes\n"
+
+    with installed(tool(cluster, tmp_path, OLD, NATIVE)) as site:
+        admin = site.admin
+        admin.prepare()
+        admin.move_first_node()
+        admin.check_sessions()
+        restart_after(admin.finish)
+        if admin.prefix:
+            assert can_read_secrets() and UNAUTHORIZED not in run_doctor(cluster)[1]
+        admin.move_other_nodes()
+        site.wait_for(OURS)
+        admin.finish()
+        assert not can_read_secrets()
+        if admin.prefix:  # OnDelete alone grants nothing, even beside another application's "speaker".
+            admin.run(f"{admin.commands()[0]} --set speaker.updateStrategy.type=OnDelete")
+            assert not can_read_secrets()
+        admin.roll_back(check_first_node)
+        site.wait_for(THEIRS)
+
+
+def test_held_speakers_keep_the_configuration_of_frr(cluster, tmp_path):
+    """A node that reboots mounts the volumes again."""
+    name, data = "metallb-frr-startup", {"daemons": "bgpd=yes\n"}
+    with installed(Helm(cluster, tmp_path, OLD)) as site:
+        admin = site.admin
+        (tmp_path / OLD_CHART / "templates/frr.yaml").write_text(json.dumps(metallb.obj("v1", "ConfigMap", name, SYSTEM, data=data)))
+        admin.run(f"helm upgrade metallb {OLD_CHART} -n {SYSTEM} --reuse-values --server-side=false")
+        admin.prepare()
+        admin.move_first_node()
+        assert cluster.get("ConfigMap", name, SYSTEM)["data"] == data
+        admin.move_other_nodes()
+        assert not cluster.get("ConfigMap", name, SYSTEM)
 
 
 def limit_deployments(site):

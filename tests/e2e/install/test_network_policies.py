@@ -93,7 +93,8 @@ def test_manifest_keeps_the_exception_for_metallb(cluster):
     shell(cluster, APPLY)
     replace_pods(cluster)
     assert_allocates(cluster, 2)
-    for line in documented("Roll back to MetalLB's manifests", 1, 4):
+    heading = "Roll back to MetalLB's manifests"
+    for line in *documented(heading, 1), f"{KUBECTL} delete pods -l component=speaker", *documented(heading, 4, 5):
         shell(cluster, line)
     assert cluster.api.list("NetworkPolicy", SYSTEM) == original
 
