@@ -16,4 +16,4 @@ embed(embedded_crds ${crds})
 add_library(render_core STATIC ../secrets/gossip_keys.c render.c render_deployment.c render_live.c
   rollout.c crd_plan.c install_plan.c install_cleanup.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_manifests.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_crds.c)
-target_link_libraries(render_core PUBLIC admit_core kube_core api yaml base PkgConfig::JSONC)
+target_link_libraries(render_core PUBLIC admit_core coexist_core kube_core api yaml base PkgConfig::JSONC)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Turns the state of the speaker DaemonSet and its pods into actionable status messages. No I/O.
+ * Turns the state of the installation's workloads into actionable status messages. No I/O.
  */
 #include "operator/install/rollout.h"
 
@@ -9,6 +9,7 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+#include "operator/coexist/workload.h"
 #include "operator/install/render.h"
 
 #define LISTED_NODES_MAX 3 /* maximum number of nodes listed in a message */
@@ -105,12 +106,14 @@ const char *pod_target_node(struct json_object *pod)
 void *speaker_pod_decode(struct json_object *o, struct err *err)
 {
 	struct speaker_pod *p = xcalloc(1, sizeof(*p));
+	const char *image;
 
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
 	p->node = xstrdup(pod_target_node(o));
 	p->not_ready_reason = pod_not_ready_reason(o);
 	p->ready = !*p->not_ready_reason;
+	p->runs_metallb = workload_classify(o, &image) == WORKLOAD_METALLB_SPEAKER;
 	return p;
 }
 
@@ -180,6 +183,54 @@ bool rollout_is_done(const struct rollout *r)
 	       r->available >= r->desired;
 }
 
+/* ---- the Deployments ---- */
+
+static bool has_old_pods(struct json_object *deployment)
+{
+	return json_int_at(deployment, "status", "updatedReplicas") <
+	       json_int_at(deployment, "status", "replicas");
+}
+
+bool deployment_is_outdated(struct json_object *deployment)
+{
+	return has_old_pods(deployment) ||
+	       json_int_at(deployment, "status", "observedGeneration") <
+		       json_int_at(deployment, "metadata", "generation");
+}
+
+bool deployment_is_rolled_out(struct json_object *deployment)
+{
+	return !deployment_is_outdated(deployment) &&
+	       json_int_at(deployment, "status", "readyReplicas") >=
+		       json_int_at(deployment, "spec", "replicas");
+}
+
+static struct json_object *condition_with_reason(struct json_object *deployment, const char *reason)
+{
+	return json_find(json_at(deployment, "status", "conditions"), "reason", reason);
+}
+
+/* Kubernetes keeps the reason NewReplicaSetAvailable until the next rollout begins. */
+bool deployment_is_updating(struct json_object *deployment)
+{
+	return deployment_is_outdated(deployment) ||
+	       (!deployment_is_rolled_out(deployment) &&
+		!condition_with_reason(deployment, "NewReplicaSetAvailable"));
+}
+
+bool deployment_is_paused(struct json_object *deployment)
+{
+	return json_flag(kube_json_get(deployment, "spec"), "paused") && has_old_pods(deployment);
+}
+
+struct json_object *deployment_failure(struct json_object *deployment)
+{
+	if (deployment_is_rolled_out(deployment))
+		return NULL;
+	return json_true_condition(deployment, "ReplicaFailure")
+		       ?: condition_with_reason(deployment, "ProgressDeadlineExceeded");
+}
+
 /* ---- installation state ---- */
 
 static void add_pods(const struct install_observed *obs, struct buf *out)
@@ -218,30 +269,75 @@ static void degrade(struct install_status *st, const char *reason)
 	st->reason = reason;
 }
 
+static void separate(struct buf *message)
+{
+	if (message->len > 0)
+		buf_add_str(message, "; ");
+}
+
+static void add_held_speakers(const struct install_observed *obs, struct buf *out)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < obs->n_pods; i++)
+		n += obs->pods[i]->runs_metallb;
+	if (n == 0)
+		return;
+	separate(out);
+	buf_printf(out, "MetalLB's speaker still runs on %zu node%s", n, n == 1 ? "" : "s");
+}
+
+/* Describes an incomplete rollout. Returns whether it has exceeded its progress deadline. */
+static bool add_deployment(struct json_object *deployment, struct buf *out)
+{
+	struct json_object *failure = deployment_failure(deployment);
+
+	if (!deployment_is_updating(deployment))
+		return false;
+	separate(out);
+	buf_printf(out, "the rollout of Deployment %s is %s", kube_meta_str(deployment, "name"),
+		   deployment_is_paused(deployment) ? "paused" : "incomplete");
+	if (failure)
+		buf_printf(out, ": %s", kube_json_str(failure, "message"));
+	return failure && condition_with_reason(deployment, "ProgressDeadlineExceeded");
+}
+
+/* Describes all incomplete rollouts. Returns whether any of them has stalled. */
+static bool add_rollouts(const struct install_observed *obs, struct buf *out)
+{
+	bool stalled = false;
+
+	if (!rollout_is_done(&obs->rollout)) {
+		add_progress(obs, out);
+		stalled = obs->stalled;
+	}
+	if (stalled)
+		buf_add_str(out, "; the rollout to the remaining nodes is blocked");
+	add_held_speakers(obs, out);
+	for (size_t i = 0; i < ARRAY_SIZE(obs->deployments); i++)
+		stalled |= add_deployment(obs->deployments[i], out);
+	return stalled;
+}
+
 static void evaluate_rollout(const struct install_observed *obs, struct install_status *st)
 {
-	bool done = rollout_is_done(&obs->rollout);
-
-	if (done && obs->frr_missing) {
+	if (add_rollouts(obs, &st->message)) {
+		degrade(st, "RolloutStalled");
+	} else if (st->message.len > 0) {
+		st->state = INSTALL_PROGRESSING;
+		st->reason = "Progressing";
+	} else if (obs->frr_missing) {
 		degrade(st, "FRRConfigurationMissing");
 		buf_add_str(&st->message,
 			    "BGP sessions cannot start: the cluster has no FRRConfiguration CRD "
 			    "(frrk8s.metallb.io/v1beta1); install frr-k8s, or set spec.bgpBackend "
 			    "to native or frr");
-		return;
-	}
-	if (done) {
+	} else {
 		st->state = INSTALL_AVAILABLE;
 		st->reason = obs->canary_failure ? INSTALL_CANARY_FAILED : "Available";
 		buf_printf(&st->message, "speaker %s is ready on %" PRId64 " nodes", obs->image,
 			   obs->rollout.desired);
-		return;
 	}
-	st->state = obs->stalled ? INSTALL_DEGRADED : INSTALL_PROGRESSING;
-	st->reason = obs->stalled ? "RolloutStalled" : "Progressing";
-	add_progress(obs, &st->message);
-	if (obs->stalled)
-		buf_add_str(&st->message, "; the rollout to the remaining nodes is blocked");
 }
 
 void install_evaluate(const struct install_observed *obs, struct install_status *st)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Evaluates the speaker DaemonSet and its pods to determine whether a rollout is complete,
- * progressing or stalled, and why. Builds the conditions of the MetalLB resource. No I/O.
+ * Evaluates the speaker DaemonSet, its pods and the operator's Deployments to determine whether a
+ * rollout is complete, progressing or stalled, and why. Builds the conditions of the MetalLB
+ * resource. No I/O.
  */
 #ifndef OPERATOR_ROLLOUT_H
 #define OPERATOR_ROLLOUT_H
@@ -15,6 +16,8 @@ struct speaker_pod {
 	char *node, *name;
 	char *not_ready_reason; /* human-readable reason why the pod is not ready, or "" */
 	bool ready;
+	bool runs_metallb; /* The DaemonSet counts such a pod as updated while a migration holds it.
+			    */
 };
 
 /*
@@ -52,6 +55,23 @@ bool rollout_has_advanced(const struct rollout *last, const struct rollout *r);
 /* Reports whether all desired pods are updated, ready and available. */
 bool rollout_is_done(const struct rollout *r);
 
+/* Returns whether the Deployment has pods of an earlier revision, or an unprocessed edit. */
+bool deployment_is_outdated(struct json_object *deployment);
+/* Returns whether all replicas of the Deployment are up to date and Ready. */
+bool deployment_is_rolled_out(struct json_object *deployment);
+/*
+ * Returns whether the Deployment (may be NULL) has yet to complete its latest rollout. A replica
+ * that becomes unready afterward, as in a drain, does not count.
+ */
+bool deployment_is_updating(struct json_object *deployment);
+/* Returns whether spec.paused keeps the Deployment from replacing its old pods. */
+bool deployment_is_paused(struct json_object *deployment);
+/*
+ * Returns the condition with which Kubernetes reports that an incomplete rollout cannot create pods
+ * or has exceeded its progress deadline, or NULL.
+ */
+struct json_object *deployment_failure(struct json_object *deployment);
+
 enum install_state { INSTALL_AVAILABLE, INSTALL_PROGRESSING, INSTALL_DEGRADED };
 
 /* The reason of the Available condition if only the canary cannot be installed. */
@@ -64,6 +84,7 @@ struct install_observed {
 	bool forbidden;             /* The failed request lacked RBAC permissions. */
 	const char *canary_failure; /* why the canary cannot be installed, or NULL */
 	struct rollout rollout;
+	struct json_object *deployments[2]; /* the operator and the webhook server, or NULL */
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
 	bool stalled;      /* The rollout made no progress within --progress-deadline-seconds. */

@@ -8,18 +8,6 @@
 
 #include "metallb/json.h"
 
-/* Returns whether the Deployment has pods of an earlier revision, or an unprocessed edit. */
-bool deployment_is_outdated(json_object *deployment);
-/* Returns whether all replicas of the Deployment are up to date and Ready. */
-bool deployment_is_rolled_out(json_object *deployment);
-/* Returns whether spec.paused keeps the Deployment from replacing its old pods. */
-bool deployment_is_paused(json_object *deployment);
-/*
- * Returns the condition with which Kubernetes reports that an incomplete rollout cannot create pods
- * or has exceeded its progress deadline, or NULL.
- */
-json_object *deployment_failure(json_object *deployment);
-
 /* Returns whether the conditions of the MetalLB resource refer to its current spec. */
 bool metallb_is_observed(json_object *metallb);
 /* Returns the condition which reports that the operator cannot install the canary, or NULL. */

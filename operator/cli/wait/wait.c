@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `kubectl metallb wait`: waits until every workload is up to date and ready and an operator can
+ * `kubectl metallb wait`: waits until every workload has completed its rollout and an operator can
  * allocate IPs, and prints what it is waiting for.
  */
 #include <stdio.h>
@@ -85,11 +85,11 @@ static bool is_installation(json_object *deployment)
 	       strcmp(workload_component(deployment), "webhook-server") == 0;
 }
 
-/* An operator without replicas needs no such test, because it does not renew the Lease. */
-static bool lacks_webhook_server(json_object *deployment)
+static bool is_usable(json_object *deployment)
 {
-	return strcmp(workload_component(deployment), "webhook-server") == 0 &&
-	       json_int_at(deployment, "spec", "replicas") == 0;
+	return !deployment_is_updating(deployment) &&
+	       json_int_at(deployment, "spec", "replicas") > 0 &&
+	       json_int_at(deployment, "status", "readyReplicas") > 0;
 }
 
 static void add_unready_pods(const struct snapshot *s, const char *component, struct buf *state)
@@ -102,17 +102,16 @@ static void add_unready_pods(const struct snapshot *s, const char *component, st
 	}
 }
 
-/* Appends the first Deployment whose rollout is incomplete, and the causes. */
+/* Appends the first Deployment with an incomplete rollout or no ready pod, and the causes. */
 static void add_deployments(const struct snapshot *s, struct buf *state)
 {
 	json_for_each (s->deployments, o) {
 		json_object *failure = deployment_failure(o);
 
-		if (!is_installation(o) ||
-		    (deployment_is_rolled_out(o) && !lacks_webhook_server(o)))
+		if (!is_installation(o) || is_usable(o))
 			continue;
 		buf_printf(state, "waiting for Deployment %s", kube_meta_str(o, "name"));
-		if (lacks_webhook_server(o))
+		if (json_int_at(o, "spec", "replicas") == 0)
 			buf_add_str(state, "; it has spec.replicas: 0");
 		if (deployment_is_paused(o))
 			buf_add_str(state, "; its rollout is paused");
@@ -202,17 +201,23 @@ static bool is_allocation_only(struct api_client *c, const char *ns)
 }
 
 /*
- * Counts MetalLB's speaker pods. The DaemonSet considers them up to date while a migration holds
+ * Appends MetalLB's speaker pods, which the DaemonSet considers up to date while a migration holds
  * them back. Returns false if the API request fails.
  */
-static bool count_old_speakers(struct api_client *c, const char *ns, size_t *n)
+static bool add_held_speakers(struct api_client *c, const char *ns, struct buf *state)
 {
 	const char *image;
+	size_t n = 0;
 
 	if (!api_client_list(c, &kube_pods, ns, &speakers))
 		return false;
 	json_for_each (c->body, pod)
-		*n += workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER;
+		n += workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER;
+	if (n > 0)
+		buf_printf(state,
+			   "waiting for the held speakers to be released; MetalLB's speaker still "
+			   "runs on %zu node%s",
+			   n, n == 1 ? "" : "s");
 	return true;
 }
 
@@ -277,9 +282,9 @@ static bool poll_operator(struct api_client *c, const char *ns, const struct sna
 /*
  * Waits for the rollouts of the Deployments and DaemonSets, and then for the operator. Returns
  * false after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried,
- * because the API server may be restarting. Adds the number of MetalLB's speakers to *n_old.
+ * because the API server may be restarting.
  */
-static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers, size_t *n_old)
+static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
@@ -298,14 +303,14 @@ static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers, 
 		add_deployments(&s, &state);
 		if (ok && state.len == 0 && has_speakers)
 			ok = add_daemonsets(c, ns, &s, &state);
+		if (ok && state.len == 0 && has_speakers)
+			ok = add_held_speakers(c, ns, &state);
 		if (ok && state.len == 0) {
 			ok = poll_operator(c, ns, &s, &renew_time, &state);
 		} else { /* Only a renewal after the rollout counts. */
 			free(renew_time);
 			renew_time = NULL;
 		}
-		if (ok && state.len == 0 && has_speakers)
-			ok = count_old_speakers(c, ns, n_old);
 		if (!ok)
 			buf_printf(&state, "%s%s", state.len ? "; " : "", c->err.msg);
 		else if (state.len == 0)
@@ -325,17 +330,13 @@ int cli_wait(const struct cli_options *opt)
 	if (!api_client_init(&c, opt))
 		return terminal_fail(c.err.msg);
 	bool has_speakers = !is_allocation_only(&c, opt->ns);
-	size_t n_old = 0;
 
-	if (!wait_ready(&c, opt->ns, has_speakers, &n_old)) {
+	if (!wait_ready(&c, opt->ns, has_speakers)) {
 		terminal_fail(c.err.msg);
 		return 1;
 	}
 	if (!has_speakers)
 		terminal_printf(stdout, "the speakers are disabled in %s\n", opt->ns);
-	else if (n_old > 0)
-		terminal_printf(stdout, "MetalLB's speaker still runs on %zu node%s\n", n_old,
-				n_old == 1 ? "" : "s");
 	else
 		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	return 0;

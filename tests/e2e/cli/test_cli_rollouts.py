@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`status`, `doctor` and `wait` during stalled and healthy rollouts."""
+"""`status`, `doctor`, `wait` and the MetalLB resource's conditions during stalled and healthy rollouts."""
 
 import contextlib
 import json
@@ -11,6 +11,7 @@ from tests.cluster import Cluster
 from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.outages import status_head
 from tests.e2e.cli.plugin import PROGRAM
+from tests.e2e.install.metallb_resource import assert_not_available, conditions, patch, true_condition
 from tests.e2e.lab import SYSTEM, install, pod_ready, set_node_checks
 from tests.support import crashes
 
@@ -97,7 +98,41 @@ def test_stalled_rollout(bare, workload, fault, cause):
         assert status_head(bare.kubeconfig)[0] == 1
         blocked = wait(bare, 6)
         assert blocked.returncode == 124 and cause in blocked.stderr, blocked
+        if workload.startswith("deployment/") and fault is not no_replicas:
+            assert workload.removeprefix("deployment/") in true_condition(bare, "Progressing")["message"]
     assert not failures(bare)
+
+
+def test_controller_settings_that_cannot_roll_out(bare):
+    def selectors():
+        return [bare.get("Deployment", name, SYSTEM)["spec"]["template"]["spec"].get("nodeSelector") for name in ("controller", "webhook-server")]
+
+    linux = {"kubernetes.io/os": "linux"}
+    try:
+        patch(bare, {"controllerNodeSelector": {"no-such": "node"}})
+        assert_not_available(bare, "the rollout of Deployment controller is incomplete")
+        assert selectors() == [linux | {"no-such": "node"}] * 2
+        patch(bare, {"controllerNodeSelector": {"no-such": None, **linux}, "controllerConfig": {"priorityClassName": "missing"}})
+        assert_not_available(bare, "no PriorityClass with name missing")
+    finally:
+        patch(bare, {"controllerNodeSelector": None, "controllerConfig": None})
+    assert wait(bare, 120).returncode == 0 and true_condition(bare, "Available")
+    assert selectors() == [linux] * 2
+
+
+def test_evicted_replicas_are_no_rollout(bare):
+    """The replacements stay Pending, as during a drain in a full cluster."""
+    before, nodes = conditions(bare), [node.name for node in bare.nodes]
+    bare.kubectl("cordon", *nodes)
+    try:
+        for component in "controller", "webhook-server":
+            bare.kubectl("-n", SYSTEM, "delete", "pod", bare.pods(SYSTEM, component=component)[0]["metadata"]["name"])
+        assert wait(bare, 60).returncode == 0
+        assert len([pod for pod in bare.pods(SYSTEM) if not pod_ready(pod)]) == 2
+        assert conditions(bare) == before
+    finally:
+        bare.kubectl("uncordon", *nodes)
+    bare.wait_for(lambda: all(map(pod_ready, bare.pods(SYSTEM))), 60, "the replacements")
 
 
 def alarms_until_rolled_out(cluster, after_wait=lambda: None):

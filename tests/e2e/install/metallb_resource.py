@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Edits the MetalLB resource, and waits for the rollout."""
 
+import subprocess
 
 import pytest
 
 from tests.cluster.api import path_of
+from tests.cluster.images import plugin_path
 from tests.e2e.lab import SYSTEM, component_ready, wait_installed
 
 WEBHOOK_CONFIGURATION = "metallb-webhook-configuration"
@@ -39,6 +41,13 @@ def wait_available(cluster, timeout=60):
         return found and found["observedGeneration"] == generation
 
     cluster.wait_for(available, timeout, "the MetalLB resource Available")
+
+
+def assert_not_available(cluster, cause):
+    """Asserts that the resource is Progressing because of `cause`, and that `kubectl metallb wait` blocks."""
+    cluster.wait_for(lambda: cause in (true_condition(cluster, "Progressing") or {}).get("message", ""), 60, cause)
+    waited = subprocess.run(["timeout", "10", plugin_path(), "wait"], env=cluster.kubectl_env(), capture_output=True, check=False)
+    assert waited.returncode == 124 and not true_condition(cluster, "Available"), waited
 
 
 def patch(cluster, spec):

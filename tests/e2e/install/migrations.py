@@ -246,19 +246,17 @@ class Kubectl(Admin):
 
     def apply(self):
         (self.directory / "metallb-c.yaml").write_text(self.render())
-        apply, wait = step(PAGE, REPLACE, 3).splitlines()
-        self.run(apply)
-        return self.wait(wait)
+        self.run(step(PAGE, REPLACE, 3).splitlines()[0])
 
     def move_all_nodes(self):
         self.follow(REPLACE, 1)
         self.apply()
+        self.wait(step(PAGE, REPLACE, 3).splitlines()[1])
 
     def move_first_node(self):
         self.follow(REPLACE, 1)
         self.follow(ONE_NODE, 2)
-        output = self.apply()
-        assert f"MetalLB's speaker still runs on {len(self.cluster.nodes) - 1} node" in output, output
+        self.apply()
 
     def move_other_nodes(self):
         self.follow(ONE_NODE, 4)
@@ -292,6 +290,10 @@ class ManifestWithGitOps(Kubectl):
     def apply(self):
         self.follow("Migrate with GitOps")
         self.sync(chart.objects(self.render()))
+
+    def move_all_nodes(self):
+        self.follow(REPLACE, 1)
+        self.apply()
 
     def finish(self):
         """Pruning has deleted MetalLB's RBAC permissions."""

@@ -13,6 +13,7 @@ from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
 from tests.e2e.install.bare import addresses, bare_fixture, elected, preassigned_ips, service  # noqa: F401
 from tests.e2e.install.metallb_objects import install_metallb, speakers
+from tests.e2e.install.metallb_resource import assert_not_available
 from tests.e2e.lab import SYSTEM
 from tests.kubeadm import docs
 
@@ -115,6 +116,7 @@ def migrate_one_node(cluster, monitor):
     monitor.settled("both kinds of speakers")
     assert cluster.get("Secret", "memberlist", SYSTEM)["data"] == key
     assert speakers(cluster, "metallb/speaker") == {last.name: old[last.name]}
+    assert_not_available(cluster, "MetalLB's speaker still runs on 1 node")
     return old[last.name]
 
 

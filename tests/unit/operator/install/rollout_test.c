@@ -178,6 +178,71 @@ static void test_status(void **state)
 	}
 }
 
+#define DEPLOYMENT(spec, generation, replicas, updated, ready, conditions)                         \
+	"{'metadata':{'name':'d','generation':" #generation "},'spec':{'replicas':2" spec "},"     \
+	"'status':{'observedGeneration':1,'replicas':" #replicas ",'updatedReplicas':" #updated    \
+	",'readyReplicas':" #ready ",'conditions':[" conditions "]}}"
+#define COMPLETE  "{'reason':'NewReplicaSetAvailable'}"
+#define UPDATING  "{'reason':'ReplicaSetUpdated'}"
+#define TIMED_OUT "{'reason':'ProgressDeadlineExceeded','message':'timed out'}"
+#define NO_PODS   "{'type':'ReplicaFailure','status':'True','message':'no class'}"
+
+static void assert_status(struct install_observed obs, const char *reason, const char *part)
+{
+	struct install_status st;
+
+	obs.invalid = obs.failure = obs.note = obs.image = "";
+	install_evaluate(&obs, &st);
+	if (strcmp(st.reason, reason) != 0 || !strstr(buf_str(&st.message), part))
+		fail_msg("expected %s: %s, got %s: %s", reason, part, st.reason,
+			 buf_str(&st.message));
+	assert_int_equal(st.state == INSTALL_AVAILABLE, strcmp(reason, "Available") == 0);
+	buf_fini(&st.message);
+}
+
+static void test_status_covers_the_deployments(void **state)
+{
+	static const struct {
+		const char *deployment, *reason, *part;
+	} cases[] = {
+		{DEPLOYMENT("", 1, 2, 2, 2, COMPLETE), "Available", ""},
+		/* A drain, and a quota that rejects the evicted pod's replacement. */
+		{DEPLOYMENT("", 1, 2, 2, 1, COMPLETE), "Available", ""},
+		{DEPLOYMENT("", 1, 1, 1, 1, COMPLETE "," NO_PODS), "Available", ""},
+		{DEPLOYMENT("", 2, 2, 2, 2, COMPLETE), "Progressing", "Deployment d is incomplete"},
+		{DEPLOYMENT("", 1, 3, 1, 2, UPDATING), "Progressing", "Deployment d is incomplete"},
+		{DEPLOYMENT("", 1, 2, 2, 1, UPDATING), "Progressing", "Deployment d is incomplete"},
+		{DEPLOYMENT("", 1, 2, 0, 2, UPDATING "," NO_PODS), "Progressing", ": no class"},
+		{DEPLOYMENT(",'paused':true", 1, 2, 0, 2, ""), "Progressing", "d is paused"},
+		{DEPLOYMENT("", 1, 3, 1, 2, TIMED_OUT), "RolloutStalled", ": timed out"},
+		{DEPLOYMENT("", 1, 2, 2, 2, TIMED_OUT), "Available", ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(json_putp) json_object *o = json_tokener_parse(cases[i].deployment);
+
+		assert_non_null(o);
+		assert_status((struct install_observed){.rollout = done, .deployments = {o, NULL}},
+			      cases[i].reason, cases[i].part);
+		assert_status((struct install_observed){.rollout = done, .deployments = {NULL, o}},
+			      cases[i].reason, cases[i].part);
+	}
+}
+
+static void test_status_covers_held_speakers(void **state)
+{
+	_cleanup_(json_putp) json_object *o =
+		json_tokener_parse("{'spec':{'containers':[{'image':'metallb/speaker'}]}}");
+	struct speaker_pod *held = speaker_pod_decode(o, &(struct err){0});
+	const struct speaker_pod *const pods[] = {held, held};
+
+	(void)state;
+	assert_status((struct install_observed){.rollout = done, .pods = pods, .n_pods = 2},
+		      "Progressing", "MetalLB's speaker still runs on 2 nodes");
+	speaker_pod_free(held);
+}
+
 static struct metallb *resource(const char *conditions)
 {
 	_cleanup_free_ char *text =
@@ -479,6 +544,8 @@ int main(void)
 		cmocka_unit_test(test_rollout_has_advanced),
 		cmocka_unit_test(test_rollout_is_done),
 		cmocka_unit_test(test_status),
+		cmocka_unit_test(test_status_covers_the_deployments),
+		cmocka_unit_test(test_status_covers_held_speakers),
 		cmocka_unit_test(test_conditions),
 		cmocka_unit_test(test_extra_conditions),
 		cmocka_unit_test(test_crds),
