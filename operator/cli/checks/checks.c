@@ -13,6 +13,8 @@ enum {
 	VIP_ONLY = 1 << 1,    /* only the control plane VIP is installed */
 	NO_SPEAKERS = 1 << 2, /* cluster.settings.allocation_only */
 	METALLB = 1 << 3, /* MetalLB's workloads, with either speaker, unless PREFLIGHT applies */
+	/* doctor, while the MetalLB Operator fights ours; other findings would be symptoms */
+	TWO_OPERATORS = 1 << 4,
 };
 
 #define READS(name) FACT_BIT(FACT_##name)
@@ -79,7 +81,7 @@ static const struct check_spec {
 	{"frr-k8s", check_frr_k8s, .needs = WORKLOADS | READS(PODS),
 	 .uses = READS(FRR_CONFIGURATIONS) | READS(NODES) | READS(PEERS), .sets = FACTS_DOCTOR},
 	{"migration", check_migration, .needs = WORKLOADS, .sets = FACTS_DOCTOR,
-	 .during = PREFLIGHT | NO_SPEAKERS | METALLB},
+	 .during = PREFLIGHT | NO_SPEAKERS | METALLB | TWO_OPERATORS},
 	{"probe", check_probe, .needs = 0, .during = NO_SPEAKERS | METALLB},
 };
 
@@ -144,6 +146,8 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 										      : METALLB;
 	if (cluster->settings.allocation_only)
 		situation = NO_SPEAKERS;
+	if (f->sets & FACTS_DOCTOR && check_has_two_operators(f))
+		situation = TWO_OPERATORS;
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			read |= c->needs | c->uses;

@@ -159,6 +159,8 @@ void check_speaker_only(struct checker *ck);
  * after a migration.
  */
 void check_migration(struct checker *ck);
+/* Returns whether metallb-c was installed beside a running MetalLB Operator. */
+bool check_has_two_operators(const struct facts *f);
 
 /* ---- checks/frr_k8s.c ---- */
 

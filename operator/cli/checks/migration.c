@@ -15,6 +15,7 @@
 #include "operator/coexist/workload.h"
 
 #define IMAGE_ARCHITECTURES "amd64 arm64"
+#define FIX_OPERATOR        "follow \"Migrate from the MetalLB Operator\" in the migration guide"
 
 struct migration {
 	struct checker *ck;
@@ -317,15 +318,42 @@ static bool has_facts(struct checker *ck)
 	return true;
 }
 
-/* The MetalLB Operator renders MetalLB's chart, so its workloads have Helm's labels. */
-static bool has_metallb_operator(const struct facts *f, json_object *speaker)
+/* The MetalLB Operator overwrites our other workloads, but not the webhook server. */
+bool check_has_two_operators(const struct facts *f)
 {
+	const char *image;
+
+	if (!workload_find_metallb_operator(f))
+		return false;
 	json_for_each (f->results[FACT_DEPLOYMENTS].value, o)
-		if (json_is(kube_json_get(o, "metadata"), "namespace", f->ns) &&
-		    json_is(kube_json_get(o, "metadata"), "name",
-			    "metallb-operator-controller-manager"))
+		if (workload_is_webhook_server(f, o) &&
+		    workload_classify(o, &image) != WORKLOAD_METALLB_CONTROLLER)
 			return true;
-	return json_find(json_at(speaker, "metadata", "ownerReferences"), "kind", "MetalLB");
+	return workload_find_ours(f, FACT_DEPLOYMENTS) || workload_find_ours(f, FACT_DAEMONSETS);
+}
+
+/* Reports the MetalLB Operator. Returns whether the other checks can still predict a migration. */
+static bool check_metallb_operator(struct checker *ck)
+{
+	json_object *deployment = workload_find_metallb_operator(ck->f);
+
+	if (!deployment)
+		return true;
+	if (json_find(json_at(deployment, "metadata", "ownerReferences"), "kind",
+		      "ClusterServiceVersion")) {
+		check_report(ck, BAD, "do not migrate: there is no procedure for OLM",
+			     "OLM manages the MetalLB Operator, and would recreate it");
+		return false;
+	}
+	if (check_has_two_operators(ck->f)) {
+		check_report(ck, BAD, FIX_OPERATOR ", from its first step",
+			     "metallb-c was installed while the MetalLB Operator is running, and "
+			     "they overwrite each other's workloads");
+		return false;
+	}
+	check_report(ck, BAD, FIX_OPERATOR,
+		     "the MetalLB Operator is running, and would overwrite metallb-c's workloads");
+	return true;
 }
 
 static void check_gitops(struct checker *ck, json_object *speaker)
@@ -344,14 +372,7 @@ void check_migration(struct checker *ck)
 	struct migration m = {.ck = ck, .new_backend = ck->cluster->settings.migration_backend};
 	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
 
-	if (has_metallb_operator(f, speaker)) {
-		check_report(ck, BAD,
-			     "do not migrate: there is no procedure for the MetalLB Operator, and "
-			     "those for the chart and the manifests do not apply",
-			     "MetalLB was installed by the MetalLB Operator");
-		return;
-	}
-	if (!facts_have_metallb(f) || !has_facts(ck))
+	if (!check_metallb_operator(ck) || !facts_have_metallb(f) || !has_facts(ck))
 		return;
 	check_gitops(ck, speaker);
 	size_t before = ck->n_findings;

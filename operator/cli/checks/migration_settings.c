@@ -238,6 +238,10 @@ static void check_option(const struct source *s, const char *name, const char *v
 
 	if (known && (!o->defaults || !*value || words_contain(o->defaults, value)))
 		return;
+	/* The MetalLB Operator always sets these, and its procedure takes care of them. */
+	if (workload_is_from_operator(s->workload) &&
+	    words_contain("--webhook-mode METALLB_ML_SECRET_NAME", name))
+		return;
 	if (known && o->field) {
 		_cleanup_(json_putp) json_object *wanted = option_value(o, value);
 
@@ -381,7 +385,8 @@ static void check_excluded_interfaces(const struct source *s)
 	_cleanup_(json_putp) json_object *defaults = excluded_in(ours), *before = excluded_in(map);
 	json_object *after = json_count(current(s, path)) > 0 ? current(s, path) : defaults;
 
-	if (!map)
+	/* The MetalLB Operator's list is fixed, and its CRD would prune the field. */
+	if (!map || workload_is_from_operator(s->workload))
 		return;
 	if (json_count(before) == 0) { /* An empty field would select the defaults. */
 		json_object_put(before);
@@ -463,10 +468,12 @@ static void check_gossip(const struct source *s)
 			     s->name);
 }
 
+/* The MetalLB Operator renders MetalLB's chart, so its workloads have Helm's labels too. */
 bool check_is_from_chart(json_object *workload)
 {
 	return json_is(json_at(workload, "metadata", "labels"), "app.kubernetes.io/managed-by",
-		       "Helm");
+		       "Helm") &&
+	       !workload_is_from_operator(workload);
 }
 
 const char *check_gitops_tool(json_object *workload)
@@ -534,6 +541,8 @@ void check_lost_settings(struct checker *ck)
 		check_chart_defaults(&controller);
 	else if (controller.workload)
 		check_pod(&controller);
+	if (workload_is_from_operator(speaker.workload))
+		return; /* check_migration() reports the MetalLB Operator while it exists. */
 	json_for_each (json_at(speaker.workload, "metadata", "ownerReferences"), owner)
 		check_report(ck, WARN, "delete that operator's Deployment before you migrate",
 			     "%s is owned by %s %s, whose operator would recreate it", speaker.name,

@@ -38,6 +38,20 @@ json_object *workload_find_metallb(const struct facts *f, enum fact fact)
 						     : WORKLOAD_METALLB_CONTROLLER);
 }
 
+json_object *workload_find_metallb_operator(const struct facts *f)
+{
+	json_for_each (f->results[FACT_DEPLOYMENTS].value, o)
+		if (strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
+		    strcmp(kube_meta_str(o, "name"), "metallb-operator-controller-manager") == 0)
+			return o;
+	return NULL;
+}
+
+bool workload_is_from_operator(json_object *o)
+{
+	return json_find(json_at(o, "metadata", "ownerReferences"), "kind", "MetalLB");
+}
+
 json_object *workload_find_frr_k8s(const struct facts *f)
 {
 	json_for_each (f->results[FACT_DAEMONSETS].value, o)

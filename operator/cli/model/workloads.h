@@ -70,6 +70,11 @@ const char *workload_env(json_object *o, const char *name);
  */
 json_object *workload_find_metallb(const struct facts *f, enum fact fact);
 
+/* Returns the Deployment of the MetalLB Operator in our namespace, or NULL. */
+json_object *workload_find_metallb_operator(const struct facts *f);
+/* Returns whether the MetalLB Operator has created MetalLB's workload, which may be NULL. */
+bool workload_is_from_operator(json_object *o);
+
 /* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */
 json_object *workload_find_frr_k8s(const struct facts *f);
 /* Returns the DaemonSet of frr-k8s from the Helm release of `speaker` (may be NULL), or NULL. */

@@ -576,6 +576,11 @@ cases:
       - {account: controller, permission: patch services/status, allowed: false}
       - {account: speaker, permission: list nodes, allowed: true}
     findings: ["bad rbac: controller cannot patch services/status"]
+  - id: permissions-of-metallbs-speakers-missing
+    permissions:
+      - {account: speaker, permission: list namespaces, allowed: false, ofMetalLB: true}
+      - {account: speaker, permission: list secrets in ns, allowed: false, ofMetalLB: true}
+    findings: ["bad rbac: MetalLB's remaining speakers would keep their VIPs but announce nothing after a restart: speaker cannot list namespaces, list secrets"]
   - id: six-permissions-missing
     permissions:
       - {account: speaker, permission: a, allowed: false}
@@ -862,18 +867,54 @@ cases:
       - "warning migration: MetalLB's controller: --log-level=debug would be lost without spec.logLevel"
     fix: patch the Deployments controller and webhook-server of metallb-c.yaml in your repository, not the MetalLB resource
   - id: migration-from-the-metallb-operator
-    facts:
-      deployments: {items: []}
-      daemonsets: {items: [{metadata: {<<: *of-release, ownerReferences: [{kind: MetalLB, name: metallb}]}, spec: *customized}]}
-    findings: &by-operator ["bad migration: MetalLB was installed by the MetalLB Operator"]
-  - id: migration-from-the-metallb-operator-without-a-resource
-    facts:
+    facts: &of-operator
       deployments:
         items:
-          - metadata: {name: metallb-operator-controller-manager, namespace: ns}
-          - {metadata: {name: metallb-operator-webhook-server, namespace: ns}, spec: {template: {spec: {containers: [{image: metallb/controller}]}}}}
-      daemonsets: {items: []}
-    findings: *by-operator
+          - &operators-controller
+            metadata: &operator-owned {name: controller, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm}, ownerReferences: [{kind: MetalLB, name: metallb}]}
+            spec: {template: {spec: {containers: [{image: metallb/controller, args: [--webhook-mode=disabled], env: [{name: METALLB_ML_SECRET_NAME, value: metallb-memberlist}]}]}}}
+          - &metallb-operator {metadata: &operator-name {name: metallb-operator-controller-manager, namespace: ns}}
+          - &operators-webhooks
+            metadata: {name: metallb-operator-webhook-server, namespace: ns}
+            spec: {template: {metadata: &webhook-component {labels: {component: webhook-server}}, spec: {containers: [{image: metallb/controller}]}}}
+      daemonsets:
+        items:
+          - metadata: {<<: *operator-owned, name: speaker}
+            spec: {template: {spec: {containers: [{image: metallb/speaker, env: [{name: METALLB_BGP_TYPE, value: frr}, {name: METALLB_ML_BIND_PORT, value: "7000"}]}]}}}
+      bgppeers: {items: [{metadata: *tor, spec: {<<: *tor-spec, routerID: 10.0.0.1}}]}
+      configmaps: {items: [{metadata: {name: metallb-excludel2}, data: {excludel2.yaml: "announcedInterfacesToExclude: [^lo$]"}}]}
+    findings:
+      - &by-operator "bad migration: the MetalLB Operator is running"
+      - &operators-port "warning migration: MetalLB's speaker: METALLB_ML_BIND_PORT=7000 would be lost"
+      - "warning migration: BGPPeer tor: the native backend has different defaults from FRR"
+    fix: follow "Migrate from the MetalLB Operator" in the migration guide
+  - id: migration-from-the-stopped-metallb-operator
+    facts:
+      <<: *of-operator
+      deployments: {items: [*operators-controller]}
+      metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr}}]}
+    findings: [*operators-port]
+  - id: migration-from-the-metallb-operator-without-a-resource
+    facts: {deployments: {items: [*metallb-operator, *operators-webhooks]}, daemonsets: {items: []}}
+    findings: [*by-operator]
+  - id: migration-from-olm
+    facts:
+      <<: *of-operator
+      deployments: {items: [*operators-controller, {metadata: {<<: *operator-name, ownerReferences: [{kind: ClusterServiceVersion}]}}]}
+    findings: ["bad migration: OLM manages the MetalLB Operator"]
+  - id: installed-over-the-metallb-operator
+    facts: {deployments: {items: [*operators-controller, *metallb-operator]}}
+    findings: &two-operators ["bad migration: metallb-c was installed while the MetalLB Operator is running"]
+    fix: follow "Migrate from the MetalLB Operator" in the migration guide, from its first step
+  - id: overwritten-by-the-metallb-operator
+    facts:
+      <<: *of-operator
+      deployments:
+        items:
+          - *operators-controller
+          - *metallb-operator
+          - {metadata: {name: webhook-server, namespace: ns}, spec: {template: {metadata: *webhook-component}}}
+    findings: *two-operators
   - id: migration-with-missing-references
     facts:
       <<: *prepared
