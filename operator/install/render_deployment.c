@@ -18,14 +18,15 @@
 
 static const struct field {
 	const char *name;
-	size_t offset; /* in struct metallb_pods, except for NODE_SELECTOR */
+	size_t offset; /* in struct metallb, except for NODE_SELECTOR */
 	bool of_container;
 } fields[] = {
-	{"affinity", offsetof(struct metallb_pods, affinity), false},
+	{"affinity", offsetof(struct metallb, controller.affinity), false},
 	{NODE_SELECTOR},
-	{"priorityClassName", offsetof(struct metallb_pods, priority_class_name), false},
-	{"resources", offsetof(struct metallb_pods, resources), true},
-	{"runtimeClassName", offsetof(struct metallb_pods, runtime_class_name), false},
+	{"priorityClassName", offsetof(struct metallb, controller.priority_class_name), false},
+	{"resources", offsetof(struct metallb, controller.resources), true},
+	{"runtimeClassName", offsetof(struct metallb, controller.runtime_class_name), false},
+	{"tolerations", offsetof(struct metallb, controller_tolerations), false},
 };
 
 static struct json_object *pod_spec(struct json_object *deployment)
@@ -86,7 +87,7 @@ static bool is_overridden(const struct metallb *m, const struct field *f, struct
 {
 	if (m && strcmp(f->name, NODE_SELECTOR) == 0)
 		return extends_selector(m, live);
-	return m && **(const char *const *)((const char *)&m->controller + f->offset);
+	return m && **(const char *const *)((const char *)m + f->offset);
 }
 
 static bool has_variables(const struct render_deployment *d)
@@ -102,7 +103,7 @@ static bool has_no_overrides(const struct metallb *m, const struct render_deploy
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
 		if (is_overridden(m, &fields[i], live))
 			return false;
-	return !m || (m->controller.annotations.n == 0 && !*m->controller_tolerations);
+	return !m || m->controller.annotations.n == 0;
 }
 
 /* Returns the original values of the overridden fields as JSON. The caller frees it. */

@@ -627,6 +627,8 @@ static void test_original_values_are_restored(void **state)
 		 "{'priorityClassName':null}", ""},
 		{"{'controllerNodeSelector':{'a':'b'}}", PODS("", LINUX),
 		 "{'nodeSelector':{'os':'linux'}}", ""},
+		{"{'controllerTolerations':[{'key':'a'}]}",
+		 PODS("", ",'tolerations':[{'key':'b'}]"), "{'tolerations':[{'key':'b'}]}", ""},
 		{"{}", EXTENDED, NULL, RESTORE_SELECTOR},
 		{"{'controllerNodeSelector':{'os':'linux'}}", EXTENDED, NULL, RESTORE_SELECTOR},
 		/* A saved original value is never overwritten. */
