@@ -336,9 +336,17 @@ static bool lacks_frr(const struct speakers *s, const struct metallb *m)
 	       kube_store_count(kube_informer_store(s->frr_crd)) == 0;
 }
 
+static bool has_synced(const struct speakers *s)
+{
+	for (size_t i = 0; i < s->plan.n_objects; i++)
+		if (is_required(&s->plan.objects[i]) && !s->plan.objects[i].synced)
+			return false;
+	return kube_informer_is_synced(s->pods);
+}
+
 /*
- * Evaluates the installation. Returns false if the previous status must remain, because the
- * speakers are available but a task has neither finished nor failed.
+ * Evaluates the installation. Returns false if the previous status must remain: a new leader has
+ * yet to list the workloads, or they are available but a task has neither finished nor failed.
  */
 static bool evaluate_status(struct speakers *s, const struct setting *set, usec_t now,
 			    struct install_status *st)
@@ -372,7 +380,8 @@ static bool evaluate_status(struct speakers *s, const struct setting *set, usec_
 			.note = note(s, set),
 		},
 		st);
-	if (st->state == INSTALL_AVAILABLE && !finished)
+	if ((st->state != INSTALL_DEGRADED && !has_synced(s)) ||
+	    (st->state == INSTALL_AVAILABLE && !finished))
 		return false;
 	emit_status_event(s, set->metallb, st);
 	return true;

@@ -125,8 +125,8 @@ def test_evicted_replicas_are_no_rollout(bare):
     before, nodes = conditions(bare), [node.name for node in bare.nodes]
     bare.kubectl("cordon", *nodes)
     try:
-        for component in "controller", "webhook-server":
-            bare.kubectl("-n", SYSTEM, "delete", "pod", bare.pods(SYSTEM, component=component)[0]["metadata"]["name"])
+        leader = bare.get("Lease", "metallb-controller", SYSTEM)["spec"]["holderIdentity"].partition("_")[0]
+        bare.kubectl("-n", SYSTEM, "delete", "pod", leader, bare.pods(SYSTEM, component="webhook-server")[0]["metadata"]["name"])
         assert wait(bare, 60).returncode == 0
         assert len([pod for pod in bare.pods(SYSTEM) if not pod_ready(pod)]) == 2
         assert conditions(bare) == before
