@@ -45,7 +45,7 @@ def router():
 
 
 @contextlib.contextmanager
-def speaker(router, **settings):
+def speaker(router, backend="frr", **settings):
     """Runs the engines with the example's settings. Yields the BGP engine once the router has the route and BFD is up.
 
     The engines stop in the same order as in the speaker: BGP first, which waits for the router, and then BFD.
@@ -58,7 +58,7 @@ def speaker(router, **settings):
             "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
             "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
             **settings,
-        })
+        }, backend=backend)
         bgp.routes("tor", {"prefix": VIP}, {"prefix": "198.51.100.1/32"})
         bgp.wait_state("tor")
         wait_for("a current route", lambda: (route := router.route(VIP)) and not route["stale"])
@@ -103,12 +103,13 @@ def test_router_survives_the_restart_time_of_a_node_without_routes(router):
         assert router.route(VIP)["valid"]
 
 
-def test_missing_import_policy_is_added(router):
+@pytest.mark.parametrize("backend", ["native", "frr"])
+def test_missing_import_policy_is_added(router, backend):
     """Follows docs/how-to/troubleshooting.md."""
     section = docs.section("how-to/troubleshooting", "The BGP session is up, but the VIP is unreachable")
     (policy,) = re.findall(r"neighbor .* in$", PAGE, re.MULTILINE)
     family = "configure terminal", "router bgp 64513", "address-family ipv4 unicast"
-    with speaker(router) as bgp:
+    with speaker(router, backend) as bgp:
         router.vtysh(*family, f"no {policy}")
         bgp.routes("tor", {"prefix": "203.0.113.2/32"})
         router.wait_no_route(VIP)

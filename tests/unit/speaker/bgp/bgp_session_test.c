@@ -67,7 +67,7 @@ static void test_own_open(void **state)
 	restart(s);
 	connect_out(s);
 	assert_true(s->sent_open.asn == 65001 && s->sent_open.hold_s == 90);
-	assert_true(caps->families == BOTH_FAMILIES && !caps->refresh);
+	assert_true(caps->families == BOTH_FAMILIES && caps->refresh);
 	assert_true(caps->as4 && !caps->gr && !caps->v4_over_v6);
 
 	s->cfg.graceful_restart = true;
