@@ -8,7 +8,8 @@ if(NOT BUILD_TESTING)
 endif()
 add_test(NAME kube_faults
   COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}
-    --ignore ${CMAKE_CURRENT_SOURCE_DIR}/test_shared_connection.py)
+    --ignore ${CMAKE_CURRENT_SOURCE_DIR}/test_shared_connection.py
+    --ignore ${CMAKE_CURRENT_SOURCE_DIR}/test_ping.py)
 # Start it first, because it mostly waits.
 set_tests_properties(kube_faults PROPERTIES
   LABELS "kube;slow" TIMEOUT 300 COST 2000 ENVIRONMENT "KUBE_PROBE=$<TARGET_FILE:kube_probe>")

@@ -11,6 +11,7 @@ import http.server
 import json
 import os
 import pathlib
+import select
 import socket
 import ssl
 import subprocess
@@ -125,6 +126,49 @@ class Frontend:
         self._process.kill()
         self._process.wait()
         self._directory.cleanup()
+
+
+class Balancer:
+    """Forwards TCP connections to the servers in turn. Those whose numbers, from 0, are in `hung` are accepted and never served.
+
+    While a connection's number is in the set `stalled`, its data is held back. A connection is closed after `idle_timeout` seconds without data.
+    """
+
+    def __init__(self, *ports, hung=(), idle_timeout=None):
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._idle_timeout = idle_timeout
+        self.url = f"https://127.0.0.1:{self._listener.getsockname()[1]}"
+        self.accepted = []
+        self.stalled = set()
+        threading.Thread(target=self._accept, args=[ports, hung], daemon=True).start()
+
+    def _accept(self, ports, hung):
+        with contextlib.suppress(OSError):
+            while client := self._listener.accept()[0]:
+                number = len(self.accepted)
+                self.accepted.append(client)
+                if number not in hung:
+                    threading.Thread(target=self._forward, args=[client, number, ports[number % len(ports)]], daemon=True).start()
+
+    def _forward(self, client, number, port):
+        with contextlib.suppress(OSError, ValueError), client, socket.create_connection(("127.0.0.1", port)) as server:
+            while readable := select.select([client, server], [], [], self._idle_timeout)[0]:
+                while number in self.stalled:
+                    time.sleep(0.05)
+                if not (data := readable[0].recv(65536)):
+                    return
+                (server if readable[0] is client else client).sendall(data)
+
+    def cut(self):
+        for client in self.accepted:
+            with contextlib.suppress(OSError):
+                client.shutdown(socket.SHUT_RDWR)
+
+    def close(self):
+        self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+        self.cut()
+        self.stalled.clear()
 
 
 class FakeApi:

@@ -2,14 +2,11 @@
 """Watches on one HTTP/2 connection. These tests need libcurl 8.14 and KUBE_HTTP2=1, so only `hack/test client` runs them."""
 import contextlib
 import random
-import select
-import socket
-import threading
 import time
 
 import pytest
 
-from fake_api import FakeApi, Frontend
+from fake_api import Balancer, FakeApi, Frontend
 
 WATCHES = ["services"] * 20
 
@@ -17,39 +14,6 @@ WATCHES = ["services"] * 20
 def wait_for_all(probe, text, timeout=10):
     for _ in WATCHES:
         probe.wait(text, timeout)
-
-
-class Balancer:
-    """Forwards TCP connections to the servers in turn. Those whose numbers, from 0, are in `hung` are accepted and never served."""
-
-    def __init__(self, *ports, hung=()):
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.url = f"https://127.0.0.1:{self._listener.getsockname()[1]}"
-        self.accepted = []
-        threading.Thread(target=self._accept, args=[ports, hung], daemon=True).start()
-
-    def _accept(self, ports, hung):
-        with contextlib.suppress(OSError):
-            while client := self._listener.accept()[0]:
-                self.accepted.append(client)
-                if len(self.accepted) - 1 not in hung:
-                    threading.Thread(target=self._forward, args=[client, ports[(len(self.accepted) - 1) % len(ports)]], daemon=True).start()
-
-    @staticmethod
-    def _forward(client, port):
-        with contextlib.suppress(OSError, ValueError), client, socket.create_connection(("127.0.0.1", port)) as server:
-            while data := (source := select.select([client, server], [], [])[0][0]).recv(65536):
-                (server if source is client else client).sendall(data)
-
-    def cut(self):
-        for client in self.accepted:
-            with contextlib.suppress(OSError):
-                client.shutdown(socket.SHUT_RDWR)
-
-    def close(self):
-        self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
-        self.cut()
 
 
 def test_one_handshake_at_the_start_and_after_a_cut(api, probe):
