@@ -94,6 +94,29 @@ def test_missing_ca_file_is_named(api, probe):
     assert "nothing.crt: No such file" in lines[0]
 
 
+def test_only_a_changed_ca_file_opens_a_connection(pki, probe, tmp_path):
+    """With each new token, a kubelet also replaces ca.crt."""
+    api, ca = FakeApi(pki / "ca"), tmp_path / "ca.crt"
+    trusted, clients = (pki / "ca.crt").read_text(), []
+
+    def replace_ca(text):
+        def act(request):
+            clients.append(request.client_address)
+            request.begin_stream()
+            (tmp_path / "new").write_text(text)
+            (tmp_path / "new").rename(ca)
+            time.sleep(3.1)  # The client checks its files every 3 s.
+            request.chunk(b"")
+        return Step(act, watch=True)
+    ca.write_text(trusted)
+    api.script += [replace_ca(trusted), replace_ca(trusted + (pki / "other.crt").read_text()), replace_ca(trusted)]
+    p = probe(api.url, "watch", "services", cluster=f"certificate-authority: {ca}")
+    wait_until(lambda: len(clients) == 3)
+    assert clients[0] == clients[1] != clients[2]
+    p.stop()
+    api.close()
+
+
 def test_token_file_is_reloaded(api, probe, tmp_path):
     token = tmp_path / "token"
     token.write_text("first\n")

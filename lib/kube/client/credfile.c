@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects changes to credential files. The kubelet replaces these files by renaming, so the inode
- * is compared in addition to the modification time and size.
+ * is compared in addition to the modification time and size. With each new token, it also replaces
+ * the unchanged ca.crt, so only a different content counts as a change.
  */
 #include "lib/kube/client/credfile.h"
 
+#include <string.h>
 #include <sys/stat.h>
 
+#include "metallb/file.h"
+#include "metallb/hash.h"
 #include "metallb/xalloc.h"
 
 void credfile_init(struct credfile *f, const char *path)
@@ -18,6 +22,18 @@ void credfile_fini(struct credfile *f)
 {
 	free(f->path);
 	*f = (struct credfile){0};
+}
+
+/* Returns a hash of the file's text, or 0 if it is unreadable. */
+static uint64_t hash_file(const char *path)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	int e = file_read(path, CREDFILE_MAX, &text);
+	uint64_t hash = e < 0 ? 0 : hash_text(HASH_START, buf_str(&text));
+
+	if (text.data)
+		explicit_bzero(text.data, text.len);
+	return hash;
 }
 
 bool credfile_changed(struct credfile *f, usec_t now, bool force)
@@ -32,9 +48,13 @@ bool credfile_changed(struct credfile *f, usec_t now, bool force)
 	if (f->known && st.st_size == f->size && st.st_ino == f->inode &&
 	    st.st_mtim.tv_sec == f->mtime.tv_sec && st.st_mtim.tv_nsec == f->mtime.tv_nsec)
 		return false;
+	uint64_t hash = hash_file(f->path);
+	bool changed = !f->known || hash != f->hash;
+
 	f->known = true;
+	f->hash = hash;
 	f->size = st.st_size;
 	f->inode = st.st_ino;
 	f->mtime = st.st_mtim;
-	return true;
+	return changed;
 }

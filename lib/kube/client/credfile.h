@@ -6,6 +6,7 @@
 #define LIB_KUBE_CLIENT_CREDFILE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 #include <time.h>
 
@@ -20,16 +21,17 @@ struct credfile {
 	struct timespec mtime;
 	off_t size;
 	ino_t inode;
+	uint64_t hash; /* of the content */
 	usec_t checked;
-	bool known; /* mtime, size and inode are valid */
+	bool known; /* mtime, size, inode and hash are valid */
 };
 
 /* Initializes `f` with a copy of `path`, which may be NULL. */
 void credfile_init(struct credfile *f, const char *path);
 void credfile_fini(struct credfile *f);
 /*
- * Reports whether the file has changed or is seen for the first time. Checks a known file at most
- * once per CREDFILE_RECHECK unless `force` is set.
+ * Reports whether the file's content has changed or is seen for the first time. Checks a known file
+ * at most once per CREDFILE_RECHECK unless `force` is set.
  */
 bool credfile_changed(struct credfile *f, usec_t now, bool force);
 

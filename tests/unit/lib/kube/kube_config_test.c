@@ -137,6 +137,9 @@ static void test_credential_file(void **state)
 	assert_true(credfile_changed(&f, now + 1, true));
 	write_file("token", "3");
 	assert_true(credfile_changed(&f, now + CREDFILE_RECHECK + 1, false));
+	assert_int_equal(unlink(f.path), 0);
+	write_file("token", "3");
+	assert_false(credfile_changed(&f, now + CREDFILE_RECHECK + 2, true));
 	assert_int_equal(file_read(f.path, CREDFILE_MAX, &text), 0);
 	assert_string_equal(buf_str(&text), "3");
 	assert_int_equal(unlink(f.path), 0);
@@ -169,6 +172,13 @@ static int remove_dir(void **state)
 	return rmdir(dir);
 }
 
+/* Returns whether a change is found if the file had another content at the previous check. */
+static bool finds_other_content(struct credfile f)
+{
+	f.hash++;
+	return credfile_changed(&f, 0, true);
+}
+
 /* A rotated token can keep its size or its modification time, so each attribute counts. */
 static void test_credential_file_attributes(void **state)
 {
@@ -176,6 +186,7 @@ static void test_credential_file_attributes(void **state)
 		FIELD_SKIPPED(struct credfile, path, "identifies the file"),
 		FIELD(struct credfile, known),
 		FIELD_IGNORED(struct credfile, checked, "only limits the rate"),
+		FIELD_SKIPPED(struct credfile, hash, "compared only if another attribute differs"),
 		FIELD(struct credfile, size),
 		FIELD(struct credfile, inode),
 		FIELD(struct credfile, mtime.tv_sec),
@@ -186,7 +197,7 @@ static void test_credential_file_attributes(void **state)
 	(void)state;
 	credfile_init(&f, write_file("token", "one"));
 	assert_true(credfile_changed(&f, 0, true));
-	FIELDS_CHECK(&f, fields, !credfile_changed(&f, 0, true));
+	FIELDS_CHECK(&f, fields, !finds_other_content(f));
 	assert_int_equal(unlink(f.path), 0);
 	credfile_fini(&f);
 }
