@@ -199,7 +199,8 @@ static bool apply_error(struct kube_watch *w, struct json_object *status, struct
 	struct json_object *code = kube_json_get(status, "code");
 	struct buf text = {0};
 
-	w->resumable = !kube_watch_is_expired(status);
+	w->expired = kube_watch_is_expired(status);
+	w->resumable = !w->expired;
 	kube_failure_format(&(struct kube_failure){.verb = "error event",
 						   .status = json_object_get_int(code),
 						   .body = status},

@@ -117,7 +117,7 @@ static void enter(struct kube_watch *w, enum kube_watch_state state, usec_t now)
 	w->status = 0;
 	w->retry_after = 0;
 	w->abort_reason.msg[0] = '\0';
-	w->resumable = false;
+	w->resumable = w->expired = false;
 	clear_probe(w);
 	buf_fini(&w->error_body);
 	if (state == KUBE_WATCH_LIST) {
@@ -197,8 +197,9 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		},
 		&text);
 	json_object_put(body);
-	/* A single watch disconnect is routine; warn only if it repeats. */
-	if ((was_connected && w->failures == 0) || !w->failed)
+	/* A watch's disconnect is routine, and so is its expiry; warn only if either repeats. */
+	if ((was_connected && w->failures == 0) || (w->expired && !w->previous_expired) ||
+	    !w->failed)
 		kube_watch_log(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
 	else
 		set_error(w, buf_str(&text));
@@ -307,18 +308,23 @@ static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 	}
 }
 
+/* Reports whether the HTTP status rejects the watch's resourceVersion, as after a restart. */
+static bool has_expired_status(const struct kube_watch *w)
+{
+	struct json_object *status = w->status >= 500 ? error_parse(&w->error_body) : NULL;
+	bool expired = w->status == 410 || kube_watch_is_expired(status);
+
+	json_object_put(status);
+	return expired;
+}
+
 /* Reports whether the watch cannot resume from its resourceVersion. */
 static bool needs_list(const struct kube_watch *w)
 {
 	if (w->abort_reason.msg[0])
 		return !w->resumable;
-	if (w->status >= 500) {
-		struct json_object *status = error_parse(&w->error_body);
-		bool expired = kube_watch_is_expired(status);
-
-		json_object_put(status);
-		return expired;
-	}
+	if (w->status >= 500)
+		return w->expired;
 	return w->status >= 400 && w->status != 401 && w->status != 403 && w->status != 408 &&
 	       w->status != 429;
 }
@@ -335,18 +341,23 @@ static bool was_interrupted(const struct kube_watch *w, usec_t now, const char *
 static void stream_ended(struct kube_watch *w, usec_t now, const char *error)
 {
 	bool stable = w->status == 200 && now - w->started_at >= KUBE_WATCH_STABLE_TIME;
+
+	w->expired |= has_expired_status(w);
 	bool list = needs_list(w);
 
 	if (!list && was_interrupted(w, now, error))
 		kube_continuity_break(&w->continuity, KUBE_GAP_INTERRUPTION);
-	if (stable)
+	if (stable) {
 		w->failures = 0;
+		w->previous_expired = false;
+	}
 	if (stable && !error && !w->abort_reason.msg[0])
 		enter(w, KUBE_WATCH_STREAM, now);
 	else if (w->status == 200 && !error && !w->abort_reason.msg[0])
 		fail(w, now, "the server closed the stream early");
 	else
 		fail(w, now, error);
+	w->previous_expired = w->expired;
 	if (list)
 		restart_list(w);
 }

@@ -45,6 +45,7 @@ struct kube_watch {
 	usec_t duration;         /* the watch's timeoutSeconds */
 	struct err abort_reason; /* why the client aborted the request, or "" */
 	bool resumable;          /* the aborted watch can resume without a relist */
+	bool expired;            /* the server has rejected the watch's resourceVersion */
 	struct buf error_body;
 	struct buf path;
 
@@ -54,7 +55,8 @@ struct kube_watch {
 	char *resource_version;       /* the version from which the watch resumes */
 	char *continue_token;         /* NULL for the first page */
 
-	unsigned failures; /* number of consecutive failed requests */
+	unsigned failures;     /* number of consecutive failed requests */
+	bool previous_expired; /* the previous watch ended with `expired` */
 	usec_t backoff_max;
 	usec_t not_served; /* the backoff while the kind is not served, otherwise 0 */
 	char *error;       /* NULL when healthy */
