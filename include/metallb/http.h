@@ -100,6 +100,11 @@ struct http *http_free(struct http *h);
  * and after 1 s without a reply to the SYN. For programs that retry every request.
  */
 void http_fail_fast(struct http *h);
+/*
+ * Returns the server's current time in Unix seconds, based on the Date header of its last
+ * successful response, or 0 if there was none.
+ */
+int64_t http_server_time(const struct http *h);
 /* Starts or queues a request. Never returns NULL; errors are reported to on_done. */
 struct http_call *http_start(struct http *h, const struct http_request *request);
 /* Cancels a call without running its callbacks. Accepts and returns NULL. */

@@ -10,7 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define X509_BACKDATE_S 3600 /* notBefore is backdated to tolerate clock skew */
+/* notBefore is ten years ago, so that no clock that is behind finds a certificate not yet valid. */
+#define X509_BACKDATE_S ((int64_t)3650 * 86400)
 
 EVP_PKEY *x509_generate_key(void);
 /* Creates a self-signed CA certificate for `key` that expires after `days` days. */

@@ -47,6 +47,11 @@ static void bundle_fini(struct bundle *b)
 	b->n = 0;
 }
 
+int64_t certs_now(int64_t local_s, int64_t server_s)
+{
+	return server_s > local_s && server_s - local_s < X509_BACKDATE_S ? server_s : local_s;
+}
+
 void certs_fini(struct certs *c)
 {
 	free(c->ca_crt);

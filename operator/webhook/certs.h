@@ -44,6 +44,14 @@ struct certs_spec {
 	int64_t now_s; /* Unix time in seconds */
 };
 
+/*
+ * Returns the value for certs_spec.now_s, from this node's time and the API server's (0 if
+ * unknown). A clock that is behind would issue expired certificates, so the later time wins. If
+ * that time is wrong, X509_BACKDATE_S covers the error; a server time that is further ahead is
+ * ignored.
+ */
+int64_t certs_now(int64_t local_s, int64_t server_s);
+
 void certs_fini(struct certs *c);
 /* Compares all fields except ca_key. NULL equals "". */
 bool certs_equal(const struct certs *a, const struct certs *b);

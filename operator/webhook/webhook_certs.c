@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/http.h"
 #include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
@@ -94,9 +95,10 @@ static const struct cached_secret *find(const struct webhook_certs *c)
 
 static struct certs_spec spec_now(const struct webhook_certs *c)
 {
+	int64_t server_s = http_server_time(kube_client_http(c->spec.options->client));
 	struct certs_spec spec = {
 		.n_names = ARRAY_SIZE(c->names),
-		.now_s = clock_wall() / USEC_PER_SEC,
+		.now_s = certs_now(clock_wall() / USEC_PER_SEC, server_s),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(c->names); i++)

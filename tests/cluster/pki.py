@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+AGE = datetime.timedelta(days=1000)  # so that a program whose clock is behind can connect
 LIFETIME = datetime.timedelta(days=7)
 CA_USAGE = x509.KeyUsage(
     digital_signature=True, key_cert_sign=True, crl_sign=False, content_commitment=False, key_encipherment=False,
@@ -72,7 +73,7 @@ class Pki:
             .issuer_name(self._name)
             .public_key(key.public_key())
             .serial_number(x509.random_serial_number())
-            .not_valid_before(now - datetime.timedelta(hours=1))
+            .not_valid_before(now - AGE)
             .not_valid_after(now + LIFETIME)
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
             .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key()), critical=False)

@@ -193,6 +193,49 @@ static void test_renew_without_ca_key(void **state)
 	certs_fini(&c);
 }
 
+/* A clock that is behind finds nothing to replace, and a clock that is ahead issues nothing early.
+ */
+static void test_wrong_clock(void **state)
+{
+	struct certs c = {0};
+
+	(void)state;
+	expect_step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	expect_no_step(&c, c.ca_crt, T0 - DAY);
+	expect_no_step(&c, c.ca_crt, T0 - 400 * DAY);
+	expect_step(&c, c.ca_crt, T0 + 400 * DAY, "tls.crt has expired or is not valid yet");
+	expect_no_step(&c, c.ca_crt, T0);
+	certs_fini(&c);
+}
+
+/* A new certificate is valid at T0 whichever of the two clocks is wrong. */
+static void test_issue_with_one_wrong_clock(void **state)
+{
+	static const struct {
+		int64_t local, server;
+	} cases[] = {
+		{T0, 0},
+		{T0, 1},
+		{T0, T0 - 400 * DAY},
+		{T0, T0 + 400 * DAY},
+		{T0, T0 + 3650 * DAY},
+		{T0, INT64_MAX},
+		{T0 - 400 * DAY, T0},
+		{T0 - 3000 * DAY, T0},
+		{T0 + 400 * DAY, T0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct certs c = {0};
+
+		expect_step(&c, NULL, certs_now(cases[i].local, cases[i].server),
+			    "ca.crt is missing or unreadable");
+		expect_no_step(&c, c.ca_crt, T0);
+		certs_fini(&c);
+	}
+}
+
 static void test_repair(void **state)
 {
 	struct certs good = {0}, other = {0};
@@ -301,6 +344,8 @@ int main(void)
 		cmocka_unit_test(test_initial_issue),
 		cmocka_unit_test(test_renew_serving),
 		cmocka_unit_test(test_renew_ca),
+		cmocka_unit_test(test_wrong_clock),
+		cmocka_unit_test(test_issue_with_one_wrong_clock),
 		cmocka_unit_test(test_repair),
 		cmocka_unit_test(test_bounded),
 		cmocka_unit_test(test_encode),
