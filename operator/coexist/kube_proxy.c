@@ -57,6 +57,15 @@ enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *
 	return arp_conflict ? KUBE_PROXY_NO_STRICT_ARP : KUBE_PROXY_OK;
 }
 
+void kube_proxy_cluster_cidr(struct json_object *configmap, struct buf *out)
+{
+	const char *key, *text;
+	json_object *conf = find_config(configmap, &key, &text);
+
+	buf_add_str(out, kube_json_str(conf, "clusterCIDR"));
+	json_object_put(conf);
+}
+
 /* ---- editing ---- */
 
 static const char *line_start(const char *text, size_t line)

@@ -30,6 +30,8 @@ enum kube_proxy_arp {
  * of kube-proxy's version, which is never IPVS.
  */
 enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *mode);
+/* Appends the ConfigMap's clusterCIDR, a comma-separated list of the cluster's pod ranges. */
+void kube_proxy_cluster_cidr(struct json_object *configmap, struct buf *out);
 /*
  * Sets `text` to kube-proxy's configuration with strictARP enabled, preserving formatting and
  * comments. Sets *key (borrowed) to the ConfigMap key that holds the configuration. Returns false

@@ -83,6 +83,12 @@ void check_pauses(struct checker *ck);
 /* Reports interfaces whose rp_filter sysctl drops traffic to VIPs. */
 void check_rp_filter(struct checker *ck);
 
+/* ---- checks/pod_range.c ---- */
+
+/* Reports pools and node IPs in the range from which pods get IPs. Part of check_node_addresses().
+ */
+void check_pod_range(struct checker *ck);
+
 /* ---- checks/pod_readiness.c ---- */
 
 /* Checks the prerequisites of markPodsNotReady, or recommends it if the data plane cannot work. */

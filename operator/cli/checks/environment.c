@@ -330,25 +330,6 @@ static void report_other_load_balancers(struct checker *ck, enum fact fact)
 
 /* ---- pool ranges ---- */
 
-/* Returns the name of a pool that overlaps the IP or CIDR, or NULL. */
-static const char *overlapping_pool(const struct config *config, const char *text)
-{
-	struct prefix prefix;
-	struct ip ip;
-
-	if (ip_parse(text, &ip))
-		prefix = prefix_of(&ip, IP_BITS(ip.family));
-	else if (!prefix_parse(text, &prefix))
-		return NULL;
-	struct ip_range range = {prefix.ip, prefix_last(&prefix)};
-
-	for (size_t i = 0; i < config->n_pools; i++)
-		for (size_t k = 0; k < config->pools[i].n_ranges; k++)
-			if (ranges_overlap(&config->pools[i].ranges[k].range, &range))
-				return config->pools[i].name;
-	return NULL;
-}
-
 /* Also returns true for an invalid pool, which check_config() reports. */
 static bool is_from_pool(const struct config *config, const struct service *svc, const char *text)
 {
@@ -452,15 +433,6 @@ static void report_overlaps(struct checker *ck, json_object *node)
 				"spec.avoidAddresses",
 				"address %s of node %s is in pool %s", a, name, pool);
 	}
-	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
-		const char *c = json_object_get_string(cidr);
-
-		if (!c || !(pool = overlapping_pool(ck->cluster->config, c)))
-			continue;
-		check_report_on(ck, ABOUT(.pool = pool), BAD,
-				"choose a range outside the pod CIDRs",
-				"pool %s overlaps the pod CIDR of node %s (%s)", pool, name, c);
-	}
 }
 
 /*
@@ -533,6 +505,7 @@ void check_node_addresses(struct checker *ck)
 
 	json_for_each (nodes, node)
 		report_overlaps(ck, node);
+	check_pod_range(ck);
 	report_shared_ips(ck, nodes);
 	check_pass(ck, "no pool overlaps a node's IPs or pod CIDRs (nodes: %zu)",
 		   json_count(nodes));

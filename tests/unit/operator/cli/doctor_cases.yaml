@@ -1166,6 +1166,56 @@ cases:
     findings:
       - "bad node-addresses: pool p overlaps the pod CIDR of node n1 (10.244.0.0/24)"
       - "bad node-addresses: pool six overlaps the pod CIDR of node n1 (fd00:244::/64)"
+  - id: pool-in-the-pod-range
+    facts:
+      kube-proxy: &pod-range
+        data: {config.conf: "kind: KubeProxyConfiguration\nclusterCIDR: 10.244.0.0/16, fd00:244::/56\n"}
+      pools:
+        items:
+          - {metadata: {name: a, namespace: ns}, spec: {addresses: [10.244.7.240-10.244.7.250]}}
+          - {metadata: {name: b, namespace: ns}, spec: {addresses: [198.51.100.0/28, 10.244.255.255-10.245.0.9]}}
+          - {metadata: {name: c, namespace: ns}, spec: {addresses: ["fd00:244:0:7::/120"]}}
+          - {metadata: {name: outside, namespace: ns}, spec: {addresses: [10.243.255.0/24]}}
+    findings:
+      - "warning node-addresses: pool a overlaps the cluster's pod range 10.244.0.0/16"
+      - "warning node-addresses: pool b overlaps the cluster's pod range 10.244.0.0/16"
+      - "warning node-addresses: pool c overlaps the cluster's pod range fd00:244::/56"
+  - id: pool-in-a-share-of-the-pod-range
+    facts:
+      kube-proxy: *pod-range
+      pools: {items: [{metadata: {name: p, namespace: ns}, spec: {addresses: [10.244.0.5/32]}}]}
+    findings: ["bad node-addresses: pool p overlaps the pod CIDR of node n1 (10.244.0.0/24)"]
+  - id: nothing-in-the-pod-range
+    facts: {kube-proxy: *pod-range}
+    findings: []
+  - id: invalid-pod-range
+    facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nclusterCIDR: ',192.0.2.0/99,x,'\n"}}}
+    findings: []
+  - id: home-lan-in-the-pod-range
+    facts:
+      kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nclusterCIDR: 192.168.0.0/16\n"}}
+      nodes: &home-lan
+        items:
+          - metadata: {name: n1}
+            spec: {podCIDRs: [192.168.0.0/24]}
+            status: {addresses: [{type: InternalIP, address: 192.168.1.11}, {type: ExternalIP, address: 192.168.1.11}]}
+          - metadata: {name: n2}
+            spec: {podCIDRs: [192.168.1.0/24]}
+            status: {addresses: [{type: InternalIP, address: 192.168.1.12}]}
+    findings: ["warning node-addresses: the pod range 192.168.0.0/16 contains the node IP of n1, n2"]
+  - id: node-ip-in-a-pod-cidr-without-a-known-pod-range
+    facts: {nodes: *home-lan}
+    findings: ["warning node-addresses: the pod range 192.168.1.0/24 contains the node IP of n1, n2"]
+  - id: pod-range-from-a-flag
+    facts:
+      daemonsets:
+        items:
+          - *speaker
+          - metadata: {name: kube-proxy, namespace: tenant}
+            spec: {template: {spec: {containers: [{command: [kube-proxy, --cluster-cidr=0.0.0.0/0]}]}}}
+          - metadata: {name: kube-proxy, namespace: kube-system}
+            spec: {template: {spec: {containers: [{command: [kube-proxy, --cluster-cidr=198.51.0.0/16]}]}}}
+    findings: ["warning node-addresses: pool p overlaps the cluster's pod range 198.51.0.0/16"]
 
   # configuration and Services
   - id: no-pools
