@@ -409,6 +409,14 @@ def silence_without_node_ports(s):
     s.filter([s.client], "output", f"ip daddr {s.vip} drop")
 
 
+@fault("the router's ARP cache has it", "in a macvlan container", "an interface without IP forwarding")
+def stale_arp_entry(s):
+    """The client stands in for a router that ignores gratuitous ARP."""
+    s.client.ns.ip(f"neighbor replace {s.vip} lladdr 02:00:00:00:00:99 dev eth0 nud permanent")
+    s.undo.callback(s.client.ns.run, ["ip", "neighbor", "delete", s.vip, "dev", "eth0"], check=False)
+    return lambda: s.client.ns.ip(f"neighbor delete {s.vip} dev eth0")
+
+
 @fault("fails between", "Fix: allow TCP and UDP port 7946", outage=False, status=0)
 def ports_between_nodes_blocked(s):
     s.during(blocked_ports([s.owner], [HEARTBEATS, GOSSIP, GOSSIP_TCP], ["input"]))
@@ -666,6 +674,7 @@ def test_partial_outage(scene, bgp):
                TIMEOUT, "replies from all pods")
     result = s.why("--probe")
     assert result.returncode == 0 and "works in 20 of 20 attempts" in words(result.stdout), result.stdout
+    assert ("path MTU discovery" in words(result.stdout)) == bgp, result.stdout
     broken = next(node for node in s.nodes if node is not s.owner)
     s.filter([broken], "forward", "tcp dport 8080 drop")
     result = s.why("--probe")
