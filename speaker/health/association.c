@@ -17,8 +17,10 @@ static void drop(struct health *h, const char *reason)
 }
 
 /*
- * Reports whether this node reaches a third node over IP. Packets from the recipient do not count:
- * a node that can receive but not send would make the healthy recipient look isolated.
+ * Reports whether this node reaches a third node over IP. A recipient that gets no IP packets
+ * concludes from this flag that the fault is its own. Packets from the recipient itself do not
+ * count: if this node can receive but not send, they would make the healthy recipient consider
+ * itself isolated.
  */
 static bool reaches_third_node(const struct health *h, const struct peer *recipient)
 {
@@ -231,7 +233,9 @@ static void records_apply(struct health *h, struct peer *p, struct heartbeat *m,
 
 /*
  * Reports whether the silence before this message was long enough for the neighbor to have declared
- * this node down. One lost heartbeat is made up for sooner, by a poll.
+ * this node down. The threshold is 2T/3, because the neighbor's own silence can have begun one
+ * heartbeat interval earlier. A single lost heartbeat does not reach it, because a poll gets a
+ * reply at T/2.
  */
 static bool follows_interruption(const struct health *h, const struct peer *p, usec_t now)
 {
@@ -241,8 +245,9 @@ static bool follows_interruption(const struct health *h, const struct peer *p, u
 }
 
 /*
- * Counts the messages without progress, but only one per retransmission of the peer: any number of
- * acknowledgments can arrive between a lost message and its repetition.
+ * Counts the peer's messages that bring none of its outstanding records. At most one counts per
+ * POLL_INTERVAL, which is how often the peer retransmits. Any number of acknowledgments can arrive
+ * between a lost message and its retransmission, and they must not make the transfer look stalled.
  */
 static void stall_track(const struct health *h, struct association *assoc, bool progress,
 			usec_t now)
@@ -268,22 +273,35 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		assoc->sent = acked; /* The peer has lost records, so the transfer starts over. */
 	assoc->acked = acked;
 	assoc->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
-	/* A node that can send but not receive has failed, so only its next reply counts. */
+	/*
+	 * The peer does not hear this node. A peer that can send but not receive has failed, so
+	 * this message must not end its poll. Ignore the records and ask for a reply, which the
+	 * peer sends only if it can receive.
+	 */
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
-		/* The link on which the message arrived may be unable to send. */
+		/* Broadcast on all links, because the one that received this may not send. */
 		association_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
 	/*
-	 * A peer that stalls is slow to set that flag, but it cannot acknowledge the vote on a
-	 * Suspect neighbor without hearing this node. While the ring is outdated, so are the votes.
+	 * Decide whether the message proves that the peer hears this node. The absence of
+	 * HEARTBEAT_UNHEARD does not, because a stalled peer sets that flag late. An acknowledgment
+	 * of new records does.
+	 *
+	 * So does an acknowledgment of all records: when a neighbor becomes Suspect, this node
+	 * publishes a vote, which a peer that does not hear it cannot acknowledge. While
+	 * ring_changed is set, that vote may not be published yet.
 	 */
 	if ((acked == h->head && !h->ring_changed) || acked > before.acked)
 		contact_acknowledged(h, now);
 	if (follows_interruption(h, p, now))
 		interruption_note(h);
-	/* Without a majority, this node has probably taken VIPs that the peer's side has kept. */
+	/*
+	 * A peer that was Down has returned, so a partition may have healed. If this node had no
+	 * majority, it has probably taken VIPs that still have an owner on the other side. Fetch
+	 * the claims of all peers before announcing anything.
+	 */
 	if (p->node.state == NODE_DOWN && p->resync_requests == 0 &&
 	    health_quorum(h) != QUORUM_MAJORITY)
 		resync_begin(h, true);
@@ -293,7 +311,11 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
 	stall_track(h, assoc, assoc->applied == m->head || assoc->applied > before.applied, now);
-	/* Elections wait for an Unknown or busy peer, so its records must keep arriving. */
+	/*
+	 * Elections wait for the records of a peer that is Unknown or busy. If the transfer has
+	 * stalled for a whole timeout, stop treating the peer as either, or they would wait
+	 * forever.
+	 */
 	bool stalled = assoc->stalled >= STALLED_MAX;
 
 	if (p->node.state == NODE_UNKNOWN && stalled)
@@ -302,7 +324,10 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	resync_peer_replied(h, p, &before, assoc->applied == m->head, now);
 	peer_replied(h, p, now);
 	message_answer(h, p, m, now);
-	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */
+	/*
+	 * If this node's own heartbeats are almost due, send them now. Neighbors thus fall into
+	 * step, and a node wakes up once per interval instead of once per neighbor.
+	 */
 	if (h->heartbeat_at - now < interval / 4)
 		h->heartbeat_at = now;
 }

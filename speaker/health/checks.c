@@ -396,7 +396,10 @@ static void history_add(struct evaluation *e, const struct observation *o, unsig
 {
 	e->passed = o->passed ? e->passed + 1 : 0;
 	e->failed = o->missed && !o->few_pass ? e->failed + 1 : 0;
-	/* The first results may date from before a quick reboot. */
+	/*
+	 * A peer reports a miss only after CHECK_MISSES rounds. Until then, it may still report a
+	 * pass from before this node rebooted, so require more rounds than that.
+	 */
 	e->has_passed |= e->passed > CHECK_MISSES;
 	e->proven |= e->passed >= steady;
 }
@@ -452,7 +455,11 @@ static void family_round(struct checks *c, size_t family)
 		c->faults |= faults_of(c->evaluations[family][k].observations, family);
 		suspected |= c->evaluations[family][k].failed > 0;
 	}
-	/* A flooded canary that drops the peers' checks must not pass the own check by chance. */
+	/*
+	 * Misses count against the node only while its own check of the canary passes. An
+	 * overloaded canary drops some connections, and could pass a single one by chance. So open
+	 * several while the peers report misses; all of them must succeed.
+	 */
 	check_start(c, &c->own[family], own, suspected ? CHECK_OWN_CONNECTIONS : 1);
 }
 
@@ -461,7 +468,10 @@ static bool is_in_service(const struct checks *c)
 {
 	if (health_self(c->health)->status.phase != PHASE_READY || c->faults & FAULT_NOT_VERIFIED)
 		return false;
-	/* A node in a minority cannot know yet whether other nodes pass their checks. */
+	/*
+	 * A new node gets no fault while too few other nodes pass (CHECK_FEW_PASS). In a minority,
+	 * that may only mean that their results have not arrived, so the node stays new.
+	 */
 	return !is_enabled(c) || health_quorum(c->health) != QUORUM_MINORITY;
 }
 
@@ -487,7 +497,12 @@ void checks_configure(struct checks *c, const struct canary_config *cfg)
 
 		if (old->node_port == new->node_port && ip_eq(&old->pod_ip, &new->pod_ip))
 			continue;
-		/* A service proxy that is slow or down has no rules for the new canary. */
+		/*
+		 * The canary's address has changed, and a slow or stopped service proxy has no
+		 * rules for the new one, although it still forwards other traffic. Clear the
+		 * history, so that the proxy check must pass again (CHECK_PROVEN) before it can
+		 * fail the node.
+		 */
 		for (struct evaluation *e = c->evaluations[f]; e < c->evaluations[f] + KINDS; e++)
 			*e = (struct evaluation){.observations =
 							 new->node_port ? e->observations : 0};

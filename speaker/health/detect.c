@@ -1,8 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Detects peer failures and raises the events of the node state machine. A silent peer is polled
- * with heartbeats, gossip pings and ICMP echo requests. If the poll times out, replies to the pings
- * and echo requests show whether only the speaker or the whole node has failed.
+ * Detects peer failures and raises the events of the node state machine (fsm.c).
+ *
+ * Ring neighbors send each other a heartbeat every T/3, where T is the heartbeat timeout. If a
+ * neighbor falls silent, this node polls it: peer_timer() sends a request every T/12, until a
+ * heartbeat from the peer ends the poll. This is one poll that gets no heartbeat, with T = 600 ms:
+ *
+ *    Silence         What this node does
+ *      0 ms          Receives the peer's last heartbeat.
+ *    300 ms   T/2    Starts the poll, with a heartbeat that requests a reply.
+ *    350 ms          The reply is now "late". From here on, each request also goes out as an
+ *                    Ethernet broadcast and through a relay, together with a gossip ping and an
+ *                    ICMP echo request. Unless another peer has just acknowledged a packet, the
+ *                    other neighbors are asked for a reply too; see contact_check().
+ *    450 ms   3T/4   Makes the peer Suspect. The peer keeps its VIPs. This node publishes a
+ *                    "vote", which makes the nodes that are not its neighbors poll the peer too.
+ *    500 ms          Considers itself cut off, at the latest, if no peer has acknowledged the
+ *                    last three requests. It then mutes its links before it takes any VIP.
+ *    600 ms   T      Times out, and changes the peer's state:
+ *                    - to GossipOnly if its speaker has replied to GOSSIP_ACKS_MIN gossip pings;
+ *                    - otherwise to Restarting if any ping or echo request has had a reply;
+ *                    - otherwise to Down. The poll then goes on, usually every T/2.
+ *
+ * The first column is poll.silence. It is not read from the clock: each request adds T/12. If this
+ * process stalls, it sends no requests, so the stall does not count against the peer.
+ *
+ * These cases depart from the timeline:
+ *
+ *  - A peer that is not a neighbor sends no periodic heartbeats, so its poll starts at a silence
+ *    of 0 (initial_silence()). If two nodes have voted on it, the poll skips to 3T/4
+ *    (peer_verify()).
+ *  - When this node regains contact after it was cut off, all running polls go back to T/2
+ *    (polls_restart()).
+ *  - For a second after this node's link has returned, the silence stops short of T (peer_timer()).
+ *  - A peer whose speaker was ready becomes GossipOnly only after T + 1 s of polling. Until then,
+ *    such a poll goes back to 350 ms instead of timing out (may_be_resolving()).
  */
 #include <sys/param.h>
 
@@ -21,7 +53,10 @@ static bool lacks_speaker(const struct peer *p)
 	return p->node.state == NODE_RESTARTING || p->node.state == NODE_STOPPED;
 }
 
-/* Maintains node.longest_pause when a peer becomes active or inactive. */
+/*
+ * Maintains node.longest_pause when a peer becomes active or inactive. A peer that goes Down and
+ * returns with the same association has not restarted, so it was only paused or unreachable.
+ */
 static void pause_track(const struct health *h, struct peer *p, usec_t now)
 {
 	usec_t duration = now - p->paused_at;
@@ -32,7 +67,10 @@ static void pause_track(const struct health *h, struct peer *p, usec_t now)
 			p->node.longest_pause = duration;
 		p->pause_expires_at = now + PAUSE_TTL;
 	}
-	/* A node in a minority has more likely lost the network itself. */
+	/*
+	 * If this node reaches only a minority, the fault is more likely its own than the peer's,
+	 * so the absence is not recorded as a pause of the peer.
+	 */
 	bool counts = p->node.state == NODE_DOWN && health_quorum(h) != QUORUM_MINORITY &&
 		      !(p->node.status.flags & FLAG_FLOW_FORWARDING) &&
 		      health_next_record(&p->node, RECORD_CLAIM, &(size_t){0}, &(struct rd){0});
@@ -92,7 +130,10 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	status->phase = rd_u8(&r);
 	status->faults = rd_u16(&r);
 	status->flags = rd_u16(&r);
-	/* A speaker in a phase from a later version stays active, so that its claims hold. */
+	/*
+	 * Treat a phase from a later version as ready. Any other phase would make the peer
+	 * inactive, and this node would then ignore its claims and could take its VIPs.
+	 */
 	if (status->phase > PHASE_SHUTDOWN)
 		status->phase = PHASE_READY;
 	if (status->phase == PHASE_READY) {
@@ -116,9 +157,12 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 /* ---- scheduling ---- */
 
 /*
- * Returns when a peer's time in NODE_RESTARTING ends. A speaker that vanished without notice may
- * have taken the node's pods and proxy rules with it, and only a successor's heartbeats show
- * otherwise. During a resync, this node may have yet to read those.
+ * Returns when a peer's time in NODE_RESTARTING ends, which is normally after restart_grace.
+ *
+ * If the peer's speaker vanished without announcing a restart, the node's pods and proxy rules may
+ * be gone too. The time then ends after a silence of crash_grace; each heartbeat of a new speaker
+ * on that node ends the silence. The shorter limit does not apply during a resync with the peer,
+ * because such heartbeats may be waiting in this node's socket.
  */
 static usec_t grace_end(const struct health *h, const struct peer *p)
 {
@@ -127,7 +171,10 @@ static usec_t grace_end(const struct health *h, const struct peer *p)
 	if (!h->cfg.crash_grace || !p->ready_association || !p->unanswered_since ||
 	    p->resync_requests > 0)
 		return end;
-	/* A successor that starts in time may be heard only at the next poll. */
+	/*
+	 * A new speaker may not be heard until this node polls it again, so allow one more interval
+	 * between polls.
+	 */
 	usec_t silent_since = p->unanswered_since + POLL_AFTER(h->cfg.timeout);
 	usec_t crash_end = MAX(silent_since, since) + h->cfg.crash_grace;
 
@@ -142,9 +189,11 @@ static void timer_set(struct health *h, struct peer *p, usec_t due)
 }
 
 /*
- * Returns the interval between polls of an inactive peer. A node that has just lost its majority
- * may be announcing VIPs that still have an owner, so it must notice at once when a partition
- * heals.
+ * Returns the interval between polls of an inactive peer: T/2, or longer if there are many peers.
+ *
+ * A neighbor that has just gone Down is polled every T/12 if this node has no majority. This node
+ * may then be on the small side of a partition, and still be sending gratuitous ARP for VIPs that
+ * have an owner on the other side. The sooner it hears that owner again, the sooner it stops.
  */
 static usec_t background_interval(const struct health *h, const struct peer *p, usec_t now)
 {
@@ -159,8 +208,9 @@ static usec_t background_interval(const struct health *h, const struct peer *p, 
 
 static bool needs_background_poll(const struct health *h, const struct peer *p)
 {
+	/* A peer sends no message when its backlog ends, so ask until it is idle. */
 	if (node_is_active(p->node.state))
-		return p->node.busy; /* Only a poll shows when a busy peer has become idle. */
+		return p->node.busy;
 	return p->node.state != NODE_GOSSIP_ONLY || p->node.gossip != GOSSIP_ALIVE ||
 	       peer_expects_heartbeats(h, p);
 }
@@ -180,8 +230,8 @@ static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 }
 
 /*
- * Restarts the running polls. A peer's silence so far is no evidence if this node itself could not
- * communicate.
+ * Sets the running polls back to their start. This node was cut off, so their requests may never
+ * have reached the peers, and must not count toward a timeout.
  */
 static void polls_restart(struct health *h)
 {
@@ -210,7 +260,11 @@ void contact_acknowledged(struct health *h, usec_t now)
 static void contact_confirm(struct health *h, usec_t now)
 {
 	if (h->cut_off) {
-		/* A switch port can start to forward without a change of the carrier. */
+		/*
+		 * After a long silence, assume that the link has just returned, even if the carrier
+		 * never changed: a switch port can block and resume forwarding while the link stays
+		 * up.
+		 */
 		if (now - h->heard_at > h->cfg.timeout)
 			health_link_returned(h, now);
 		polls_restart(h);
@@ -243,6 +297,7 @@ void peer_verify(struct health *h, struct peer *p, bool confirmed)
 	usec_t suspect = SUSPECT_AFTER(h->cfg.timeout);
 	bool expired = p->poll.silence >= h->cfg.timeout;
 
+	/* A poll that has timed out is repeated from Suspect, which leaves it three requests. */
 	if (expired || (confirmed && p->poll.silence < suspect))
 		p->poll = (struct poll){.silence = suspect};
 	if (p->poll.sent == 0)
@@ -277,6 +332,7 @@ static void poll_send(struct health *h, struct peer *p, usec_t now)
 	bool escalate = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
 
+	/* The peer may have dropped the key that it used last, so send a copy with each key. */
 	if (late)
 		p->association.keys = (struct gsp_peer_keys){0};
 	if (health_sends_heartbeats(h) && (p->association.id || !p->no_heartbeats))
@@ -321,8 +377,8 @@ static usec_t initial_silence(const struct health *h, const struct peer *p, usec
 }
 
 /*
- * Handles a poll timeout. Returns true if gossip acks or replies from the peer's kernel confirm the
- * peer's resulting state.
+ * Handles a poll timeout. Returns true if the peer's speaker has replied to gossip pings or its
+ * kernel to echo requests, which ends the poll. Returns false if the poll goes on.
  */
 static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 {
@@ -340,9 +396,12 @@ static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 }
 
 /*
- * Reports whether it is too early to conclude that a peer which acknowledges gossip pings has
- * stopped sending heartbeats. After a short carrier loss, its kernel may have resolved only some
- * nodes, and gossip tries more relays than heartbeats do.
+ * Reports whether it is too early to make a peer GossipOnly, although it replies to gossip pings
+ * and sends no heartbeats.
+ *
+ * A carrier loss flushes the peer's neighbor cache, and its kernel can take NEIGHBOR_RETRY to
+ * resolve each node's MAC address again. Meanwhile, a gossip ping may get through where heartbeats
+ * do not, because gossip tries more relays.
  */
 static bool may_be_resolving(const struct health *h, const struct peer *p)
 {
@@ -356,7 +415,11 @@ static bool poll_is_overdue(const struct health *h, const struct poll *poll)
 	return poll->sent > 0 && poll->silence >= SUSPECT_AFTER(h->cfg.timeout);
 }
 
-/* Asks the other neighbors for a reply. Their kernels send one even while their speakers stall. */
+/*
+ * Sends a heartbeat and an ICMP echo request to the neighbors whose replies are not late, at most
+ * once per POLL_INTERVAL. Any reply shows that this node's own link works. The echo request gets
+ * one from the neighbor's kernel even while the neighbor's speaker is stalled.
+ */
 static void contact_solicit(struct health *h, usec_t now)
 {
 	usec_t step = POLL_INTERVAL(h->cfg.timeout);
@@ -376,9 +439,16 @@ static void contact_solicit(struct health *h, usec_t now)
 }
 
 /*
- * Checks, before each request of a poll, whether this node is the one that has failed. The time of
- * the last contact usually shows that first, but a packet that waited in the socket during a stall
- * looks newer than it is. So the poll also counts its own requests, and cannot time out unnoticed.
+ * Checks, before each request of a poll, whether this node has lost its own connectivity. If so,
+ * sets `cut_off`. That must happen before the poll times out, or this node would take the VIPs of a
+ * healthy peer without muting its links. Either of two tests is enough:
+ *
+ *  - The poll has reached Suspect, and no peer has been heard for more than T/2 + T/12.
+ *  - No peer has acknowledged anything during CUT_OFF_REQUESTS late requests of this poll.
+ *
+ * The first test usually succeeds sooner, but it relies on timestamps. A packet that waited in the
+ * socket while this process stalled gets the time at which it is read, and so looks recent. The
+ * second test counts the same requests that lead to the timeout, so it cannot come too late.
  */
 static void contact_check(struct health *h, struct peer *p, usec_t now)
 {
@@ -386,7 +456,10 @@ static void contact_check(struct health *h, struct peer *p, usec_t now)
 	usec_t timeout = h->cfg.timeout;
 	bool silent = now - h->heard_at > POLL_AFTER(timeout) + POLL_INTERVAL(timeout);
 
-	/* An acknowledgment with the last request's timestamp may have preceded that request. */
+	/*
+	 * An acknowledgment restarts the count. If it has the same timestamp as the last request,
+	 * it may have arrived before that request was sent, so that request still counts.
+	 */
 	if (h->acked_at > poll->sent_at)
 		poll->without_contact = 0;
 	else if (h->acked_at == poll->sent_at && poll->without_contact > 1)
@@ -409,7 +482,11 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 		peer_event(h, p, NODE_EV_GRACE_EXPIRED, now);
 	if (poll->sent == 0 && poll->silence == 0)
 		poll->silence = initial_silence(h, p, now);
-	/* The last requests of a poll must not be lost in the kernel's neighbor queue. */
+	/*
+	 * Count the previous request as unanswered. For a second after this node's link returns,
+	 * the kernel may still be resolving the peer's MAC address, and holds the requests back.
+	 * Until then, stop counting one step after Suspect, so that the peer cannot time out.
+	 */
 	if (poll->sent > 0 && (now >= h->resolved_at || poll->silence <= SUSPECT_AFTER(timeout)))
 		poll->silence += step - poll->silence % step;
 	contact_check(h, p, now);
@@ -421,7 +498,10 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 		p->gossip_acks = GOSSIP_ACKS_MIN - 1; /* The new poll needs an ack of its own. */
 	}
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
-		/* This is no contact: the replies may predate the loss of this node's link. */
+		/*
+		 * Do not call peer_replied(). The replies to this poll may be older than a loss of
+		 * this node's link, so they must not clear `cut_off`.
+		 */
 		poll_end(p, now);
 		peer_schedule(h, p, now);
 		return;
@@ -445,16 +525,21 @@ void peer_reached_by_ip(struct health *h, struct peer *p)
 	p->association.ip_missed = 0;
 }
 
+/* Handles an ICMP echo reply or a gossip ack. Both show that the peer's node is running. */
 static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 {
 	peer_reached_by_ip(h, p);
 	contact_acknowledged(h, now);
 	contact_confirm(h, now);
 	/*
-	 * Gossip acks show that a speaker runs after all. Its heartbeats may merely have been lost,
-	 * so the poll goes on, with retries and fallback paths, until a heartbeat or the timeout.
-	 * It also goes on for a speaker that has just stopped, which waits for its successors'
-	 * claims.
+	 * If the peer is known to have no speaker, no heartbeat is expected, so this reply ends the
+	 * poll. There are two exceptions, in which the poll goes on until a heartbeat or the
+	 * timeout:
+	 *
+	 *  - Gossip acks show that a speaker runs after all. Its heartbeats may have been lost,
+	 *    and the later requests of the poll try the fallback paths.
+	 *  - The speaker has just announced its shutdown, and replies for its VIPs until it gets
+	 *    its successors' claims. The poll's requests retransmit those claims.
 	 */
 	bool awaits_records = p->node.status.phase == PHASE_SHUTDOWN &&
 			      p->association.acked < h->head &&

@@ -173,17 +173,22 @@ void health_gossip_ack(struct health *h, const char *name, usec_t now);
  */
 void health_poll(struct health *h, const char *name, usec_t now);
 /*
- * Notes that the link with the node IP works again. The kernel resolves the peers one by one, so
- * for NEIGHBOR_RETRY, no poll times out and no resync skips a peer.
+ * Notes that the link with the node IP works again. The kernel must now resolve each peer's MAC
+ * address again, and can take NEIGHBOR_RETRY to do so. A peer's silence means nothing during that
+ * time, so no poll times out and no resync skips a peer.
  */
 void health_link_returned(struct health *h, usec_t now);
 
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
-/* Sets whether this node's own link explains its peers' absence, which is then not their pause. */
+/*
+ * Sets whether this node's own link is down or muted. If it is, a peer that returns was probably
+ * never away, so its absence does not count toward health_node.longest_pause.
+ */
 void health_set_link_failed(struct health *h, bool failed);
 /*
- * Sets whether this node has a backlog of elections. Each message reports it; none is sent for it.
+ * Sets whether this node has a backlog of elections. The flag travels with the next messages; a
+ * change does not cause a message of its own.
  */
 void health_set_busy(struct health *h, bool busy);
 /*
@@ -301,13 +306,19 @@ bool health_is_cut_off(const struct health *h);
  */
 bool health_take_interruption(struct health *h);
 /*
- * Reports whether a resync is running or about to start. Until it ends, a peer may own VIPs that
- * this node takes for its own.
+ * Reports whether a resync is running or about to start. Until it ends, this node may still
+ * consider itself the owner of VIPs that a peer has taken over.
  */
 bool health_is_resyncing(const struct health *h, usec_t now);
-/* Reports whether a resync waits for a peer that is Down, and so may yet find that peer alive. */
+/*
+ * Reports whether a resync still waits for a peer that is Down. That peer may have been alive all
+ * along, while this node was unreachable.
+ */
 bool health_is_rejoining(const struct health *h);
-/* Reports whether a peer has said that it does not hear this node, and none has replied since. */
+/*
+ * Reports whether a peer has sent HEARTBEAT_UNHEARD, and no peer has acknowledged a packet of this
+ * node since. This node can then receive, but may be unable to send.
+ */
 bool health_is_unheard(const struct health *h);
 /* Returns the failure detection timeout. */
 usec_t health_timeout(const struct health *h);

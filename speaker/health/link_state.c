@@ -154,7 +154,11 @@ static unsigned flags_of(struct link_monitor *m, const struct link_info *link, u
 	return LINK_UP | (was_down && is_recent(m, up, LINK_SETTLE, now) ? LINK_RECOVERING : 0);
 }
 
-/* After a short interruption, duplicate address detection alone can take LINK_SETTLE. */
+/*
+ * Returns LINK_NO_NDP if the link has had no usable link-local address for twice LINK_SETTLE. The
+ * wait is that long because the kernel repeats duplicate address detection after a short
+ * interruption, which alone can take LINK_SETTLE.
+ */
 static unsigned ndp_flag_of(struct link_monitor *m, const struct link_info *link, usec_t now)
 {
 	char key[LINK_NAME_MAX + sizeof(" ndp")];
@@ -176,9 +180,12 @@ static bool is_used_by_neighbor(const struct health *h, const char *link)
 }
 
 /*
- * Withdraws a link or subnet that no longer exists. A subnet stays for longer, because IPv6
- * addresses take that long to return after their link was set down and up. A deleted link is
- * published as down for as long as a ring neighbor has a subnet on a link with the same name.
+ * Withdraws a link or subnet that no longer exists. A subnet stays for LINK_SETTLE, because IPv6
+ * addresses take that long to return after their link was set down and up.
+ *
+ * A deleted link is published as down for as long as a ring neighbor has a subnet on a link with
+ * the same name. Without that record, link_state_for_vip() would judge this node by its other
+ * links, and the node would keep the VIPs of the deleted link.
  */
 static void missing_publish(struct link_monitor *m, const char *key, struct link_condition *c,
 			    usec_t now)

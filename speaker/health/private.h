@@ -22,6 +22,10 @@ struct stored_record {
 	uint8_t value[];
 };
 
+/*
+ * The state of the message exchange with one peer. An association is one sequence of a speaker's
+ * messages. It has a random ID, which changes when the speaker restarts or compacts its records.
+ */
 struct association {
 	uint64_t id, counter; /* association ID and counter of the peer's last accepted message */
 	/*
@@ -76,7 +80,9 @@ struct peer {
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
 	/*
-	 * The association of the peer's last ready speaker, or 0 if that has announced a restart.
+	 * The association of the peer's last ready speaker. It is 0 if no speaker has been ready,
+	 * or if the last one announced its restart or shutdown. So a silent peer with a nonzero
+	 * value has vanished without notice.
 	 */
 	uint64_t ready_association;
 	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
@@ -89,7 +95,11 @@ struct peer {
 	usec_t pause_expires_at; /* when node.longest_pause is cleared */
 	/* how many more requests the resync sends without progress; 0 if it does not wait */
 	unsigned resync_requests;
-	/* A peer that replies gets a request per round trip, which counts only from this time. */
+	/*
+	 * The earliest time at which another request counts against resync_requests. A peer that
+	 * replies gets a new request after each round trip, which would otherwise use them up
+	 * within milliseconds.
+	 */
 	usec_t resync_counts_at;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
@@ -120,11 +130,16 @@ struct health {
 	usec_t heartbeat_at;
 	unsigned broadcasts; /* Ethernet broadcasts attempted in this heartbeat interval */
 	unsigned intervals_without_ip;
+	/*
+	 * peer_has_ip: in this interval, a peer has reported that it reaches a third node over IP.
+	 * isolated: see health_is_isolated().
+	 */
 	bool peer_has_ip, isolated;
 	usec_t heard_at;     /* when any peer last replied */
 	usec_t acked_at;     /* when a reply last showed that this node is heard too */
 	usec_t resolved_at;  /* See health_link_returned(). */
 	usec_t solicited_at; /* when the neighbors were last asked to confirm the contact */
+	/* See health_is_cut_off() and health_is_unheard(). */
 	bool cut_off, unheard;
 	bool interrupted; /* See health_take_interruption(). */
 	bool link_failed; /* See health_set_link_failed(). */
@@ -157,7 +172,10 @@ void peer_set_addr(struct health *h, struct peer *p, const struct ip *addr);
 /* Sets a flag that describes connectivity, and notifies the observer if the flag changes. */
 void connectivity_set(struct health *h, bool *flag, bool value);
 
-/* Notes a silence after which a neighbor may have declared this node down. */
+/*
+ * Notes a silence after which a neighbor may have declared this node down. Starts a resync, and
+ * makes health_take_interruption() return true.
+ */
 void interruption_note(struct health *h);
 /* Reports whether the periodic heartbeats are so late that this node must have been paused. */
 bool heartbeats_are_overdue(const struct health *h, usec_t now);
@@ -218,8 +236,11 @@ void association_send(struct health *h, struct peer *p, unsigned flags, bool bro
  */
 void resync_begin(struct health *h, bool doubt_down);
 /*
- * Handles an accepted message, after its records. `complete` is set if none is outstanding. Only
- * progress renews the wait: a path with a wrong MTU carries acknowledgments, but no records.
+ * Advances the resync after a message from the peer has been applied. `before` is the association
+ * before that message, and `complete` is set if this node now has all of the peer's records.
+ *
+ * The wait is extended only if records were transferred, not for every message. A path with a wrong
+ * MTU passes small acknowledgments but drops records, and would keep the resync waiting forever.
  */
 void resync_peer_replied(struct health *h, struct peer *p, const struct association *before,
 			 bool complete, usec_t now);

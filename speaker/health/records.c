@@ -156,7 +156,10 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, type, key, value);
 }
 
-/* Keeps a past burst of interfaces from slowing elections. */
+/*
+ * Shrinks the tables of links and subnets. Each election scans all of their slots, so a table that
+ * once held many interfaces would otherwise slow every later election.
+ */
 static void links_compact(struct peer *p)
 {
 	table_compact(&p->records[RECORD_TABLE_LINKS]);
@@ -248,8 +251,9 @@ uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
 }
 
 /*
- * Frees the markers of deleted records (tombstones) once TOMBSTONES_MAX have accumulated, and
- * starts a new association so that peers fetch all records again.
+ * Frees the markers of deleted records (tombstones) once TOMBSTONES_MAX have accumulated. A peer
+ * that has not received a tombstone would keep that record forever. So this starts a new
+ * association, which makes the peers fetch all records again and drop the rest.
  */
 void records_compact(struct health *h)
 {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Catches up with all peers after a time in which they may have taken this node's VIPs. A resync
- * ends on evidence from each peer: its records have arrived, or the transfer has not advanced for
- * as many requests as it takes to declare a peer down. No clock ends it, so it is only late if a
- * node is slow.
+ * Catches up with all peers after a time in which they may have taken this node's VIPs.
+ *
+ * The resync waits for each peer until this node has all of the peer's records, and the peer has
+ * acknowledged this node's. It gives up on a peer after RESYNC_REQUESTS requests without progress.
+ * It counts requests instead of time, so a stall of this process makes the resync longer, but
+ * cannot end it before the peers' claims have been read.
  */
 #include "speaker/health/private.h"
 
@@ -13,7 +15,10 @@ void resync_begin(struct health *h, bool doubt_down)
 {
 	if (!health_sends_heartbeats(h))
 		return;
-	/* A message that acknowledges a new sequence number cannot have been queued before. */
+	/*
+	 * Take a new sequence number for the peers to acknowledge. Old messages that are still in
+	 * the socket cannot acknowledge it, so only a fresh reply ends the wait.
+	 */
 	h->resync_seq = ++h->head;
 	for (size_t i = 0; i < h->n_ring; i++) {
 		struct peer *p = h->ring[i];
