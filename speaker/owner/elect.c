@@ -59,7 +59,10 @@ struct choice elect(const struct election *e, const char *owner)
 
 	if (!choice.node)
 		return (struct choice){NULL, MOVE_NO_CANDIDATE};
-	/* Colocate related VIPs only when one moves anyway, because a move drops connections. */
+	/*
+	 * Follow the owner of the related VIP only if this VIP has to move anyway. A move just to
+	 * bring the two together would drop connections.
+	 */
 	if (choice.reason == MOVE_NONE || !e->follow)
 		return choice;
 	struct choice followed = defend(e, e->follow, best);

@@ -47,7 +47,9 @@ void epoch_take(const struct owner_update *u)
 		return;
 	}
 	/*
-	 * An owner that has given the VIP up may have a successor whose claim is still on its way.
+	 * The last owner is alive, but its claim is gone. It may have handed the VIP to another
+	 * node, whose claim has not arrived here yet. Leave the epoch unchanged, so that this
+	 * successor, which has added 1 and already serves the clients, wins.
 	 */
 	if (str_eq(u->choice.node, u->in->self) && v->owner &&
 	    fitness_of(u, v->owner).presence == PRESENCE_ACTIVE)
@@ -71,13 +73,21 @@ void epoch_revise(const struct owner_update *u)
 	struct vip *v = u->v;
 	int weight = link_weight(u);
 
-	/* A later confirmation could come from a partition that has healed in the meantime. */
+	/*
+	 * In an even split, the half that can still write to the API server wins. The write counts
+	 * only within CLAIM_WAIT of the takeover: later, the partition may have healed, and then
+	 * both halves can write.
+	 */
 	if (v->provisional && u->in->confirmed && is_claiming(v->state) &&
 	    u->now - v->since < CLAIM_WAIT) {
 		v->provisional = false;
 		epoch_add(v, WEIGHT_CONFIRMED);
 	}
-	/* A state of the links counts once, when it begins, and is not undone when it ends. */
+	/*
+	 * Add the weight once, when the links enter a state, and keep it when they leave that
+	 * state. It must still count when the links have recovered and the two owners compare their
+	 * epochs.
+	 */
 	if (weight != v->link_weight)
 		epoch_add(v, weight);
 	v->link_weight = weight;

@@ -12,9 +12,12 @@
 /* ---- choosing a node ---- */
 
 /*
- * Returns when `node` preempts this owner, or USEC_NEVER. That node must be the one that would
- * have won if both had started together, and needs time for its service proxy and pod network to
- * start too. A later change, such as a new endpoint or a restart, is no reason to preempt.
+ * Returns when `node` preempts this owner, or USEC_NEVER. `node` is the winner of an election that
+ * ignores the current owner, so it would have the VIP if both nodes had started together.
+ *
+ * It preempts START_WAIT after the later of the two has joined, which gives its service proxy and
+ * pod network time to start. The opportunity ends after another START_WAIT. A node that becomes the
+ * winner later does so for another reason, such as a new endpoint, which does not justify a move.
  */
 static usec_t preemption_time(const struct owner_update *u, const char *node)
 {
@@ -55,7 +58,10 @@ struct choice vip_choose(const struct owner_update *u, usec_t *changes_at)
 	struct choice kept = elect(e, v->owner), fresh = elect(e, NULL);
 
 	*changes_at = USEC_NEVER;
-	/* Nodes that exchange no claims agree only on the ranking, so it decides between them. */
+	/*
+	 * A silent peer and this node do not see each other's claims, so they may disagree about
+	 * the current owner. Both compute the same ranking, so the first running candidate wins.
+	 */
 	if (vip_is_silent(u, first))
 		return (struct choice){first, MOVE_NO_HEARTBEATS};
 	if (!fresh.node)
@@ -66,7 +72,11 @@ struct choice vip_choose(const struct owner_update *u, usec_t *changes_at)
 		return (struct choice){fresh.node, MOVE_REQUESTED};
 	if (kept.reason != MOVE_NONE)
 		return kept;
-	/* The successor may already own the VIP, so only its own failure calls the move off. */
+	/*
+	 * Once a release for preemption has begun, the successor may already own the VIP. Complete
+	 * the release even if the time for preemption has passed, unless the successor itself could
+	 * no longer keep the VIP.
+	 */
 	if (v->state == VIP_RELEASING && v->reason == MOVE_PREEMPTION) {
 		struct choice successor = elect(e, v->elected);
 
@@ -120,8 +130,11 @@ static usec_t move_time(const struct owner_update *u)
 }
 
 /*
- * Returns when a VIP without a known owner may be taken. A connection that precedes the proxy's
- * rules gets a conntrack entry without DNAT, and a new speaker first listens for an owner's claim.
+ * Returns when a VIP without a known owner may be taken. There are two reasons to wait:
+ *
+ *  - The service proxy needs time to install its rules. A connection that arrives earlier gets a
+ *    conntrack entry without DNAT, which also applies to its retransmissions.
+ *  - A speaker that has just become ready may not have received the current owner's claim yet.
  */
 static usec_t start_time(const struct owner_update *u)
 {
@@ -173,7 +186,9 @@ static usec_t overdue_time(const struct owner_update *u)
 	if (u->now < earliest)
 		return earliest;
 	/*
-	 * A node that cannot deliver must not overrule a proxy, or a node that may hear the owner.
+	 * A node that cannot deliver traffic does not step in while a proxy has a claim, because
+	 * the proxy's replies still serve the clients. Nor does it if it considers the owner down:
+	 * its own fault may hide an owner that the chosen node still hears.
 	 */
 	if (own.impairment >= IMPAIRED_FORWARDING &&
 	    (u->v->n_claims > 0 || u->choice.reason == MOVE_OWNER_DOWN))
@@ -204,7 +219,10 @@ static bool is_proxying_for_choice(const struct owner_update *u)
 	return u->v->state == VIP_PROXY && str_eq(u->choice.node, u->v->elected);
 }
 
-/* A proxy upholds the last owner. Any other claim has lost to a proxy's, and will be withdrawn. */
+/*
+ * Reports whether a peer replies on behalf of the last owner. Other claims do not count: while the
+ * VIP is unclaimed, any such claim has lost to a proxy's, and its node will withdraw it.
+ */
 static bool is_peer_proxying(const struct vip *v)
 {
 	for (size_t i = 0; i < v->n_claims; i++)

@@ -19,7 +19,10 @@ struct fitness vip_assess(const struct health *h, const struct health_node *node
 			    node->joined_at};
 
 	f.busy = f.presence == PRESENCE_ACTIVE && node->busy;
-	/* A silent node would not learn that its VIPs have moved, so its health must not count. */
+	/*
+	 * A silent node receives no claims, so it would go on replying if its VIPs moved. Treat it
+	 * as healthy, so that no impairment moves them and creates a duplicate owner.
+	 */
 	if (f.presence == PRESENCE_SILENT)
 		f.impairment = IMPAIRED_NOT;
 	else if (link >= VIP_LINK_DOWN)

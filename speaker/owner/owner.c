@@ -141,7 +141,12 @@ static bool is_stale_proxy(const struct vip *v, const char *self, const struct v
 	return str_eq(self, c->subject) && is_claiming(v->state);
 }
 
-/* Until it is relieved, a proxy upholds the epoch of the restarting owner against other nodes. */
+/*
+ * Reports whether claim `a` outranks `b`: by epoch, then by state, then by node name.
+ *
+ * A proxy's claim carries the epoch of the restarting owner, so it outranks the same nodes as the
+ * owner would. Once that owner claims the VIP again, the proxy's claim loses to every other.
+ */
 static bool beats(const struct vip *v, const char *self, const struct vip_claim *a,
 		  const struct vip_claim *b)
 {
@@ -216,8 +221,12 @@ static void take(const struct owner_update *u)
 	bool was_owner = str_eq(v->owner, u->in->self);
 
 	epoch_take(u);
+	/*
+	 * A node that resumes its own VIP after a restart may have open connections. This is not a
+	 * cold start, so the VIP must not move to a better-ranked node.
+	 */
 	if (was_owner && !u->peer)
-		preemption_stop(u); /* A restart is no reason to preempt. */
+		preemption_stop(u);
 	name_set(&v->previous, was_owner ? NULL : v->owner);
 	owner_set(u, u->in->self);
 }
@@ -275,12 +284,19 @@ static void hash_elect(const struct owner_update *u)
 	}
 	if (winner && v->state != VIP_RELEASING)
 		name_set(&v->owner, winner);
-	/* MetalLB speakers publish no claims that would show the VIP to be ours. */
+	/*
+	 * The winner may be a MetalLB speaker, which publishes no claim. Mark the VIP as verified
+	 * anyway, as a claim would, so that a later takeover does not probe it and report that
+	 * speaker as a conflicting host.
+	 */
 	if (winner && v->state == VIP_BACKUP && !u->in->yield_on_conflict)
 		v->usage = USAGE_FREE;
 }
 
-/* A busy node is late with its claims and replies, so their absence is no evidence against it. */
+/*
+ * Reports whether `node`, which may be NULL, has a backlog. Its claims and ARP replies are then
+ * late, so the callers extend their waits instead of concluding that it has failed.
+ */
 static bool is_busy(const struct owner_update *u, const char *node)
 {
 	return node && fitness_of(u, node).busy;
@@ -320,7 +336,10 @@ static void table_elect(struct owner_update *u)
 	enum vip_situation situation = situation_of(u);
 	struct vip *v = u->v;
 
-	/* A VIP that loses all candidates during the preemption period gets a fresh election. */
+	/*
+	 * If the VIP loses all candidates during the preemption period, forget its owner. The next
+	 * election then goes by the ranking alone.
+	 */
 	if (u->in->election.n_candidates == 0 && u->now < v->preemption_until)
 		name_set(&v->owner, NULL);
 	const struct vip_row *row = row_select(u, situation);
@@ -338,7 +357,11 @@ static void table_elect(struct owner_update *u)
 		enter_elected(u, c.reason);
 		return;
 	}
-	/* Do not wait for a claim that may never come, or this node would retake the VIP. */
+	/*
+	 * Record the chosen node as the owner now. Its claim may never arrive, for example if it is
+	 * silent. If this node remained the last known owner, the next election would choose it
+	 * again.
+	 */
 	if (row->next == VIP_BACKUP && c.node &&
 	    (is_claiming(v->state) || vip_is_silent(u, c.node)))
 		owner_set(u, c.node);
@@ -366,8 +389,9 @@ static bool probe_start(const struct owner_update *u, bool probe_owner)
 }
 
 /*
- * Reports whether a further update could change the state or start a wait. The guards and their
- * deadlines were those of the state `from`, and no peer's claim may follow to cause that update.
+ * Reports whether the VIP needs another update at once. This update evaluated the guards and their
+ * deadlines for the state `from`. In the new state, other rows may apply or a wait may have to
+ * start, and no input is certain to arrive and trigger that.
  */
 static bool needs_follow_up(const struct owner_update *u, enum vip_state from)
 {

@@ -85,7 +85,10 @@ struct vip_input {
 	/* Do not reply before the conflict probe has found the VIP unused. */
 	bool yield_on_conflict;
 	bool is_proxy; /* This node replies for a restarting owner. */
-	/* The other speakers may still be starting, so a VIP without an owner is taken for now. */
+	/*
+	 * The other speakers may still be starting. This node takes a VIP without an owner, but
+	 * hands it over if a better-ranked node joins within PREEMPTION_PERIOD.
+	 */
 	bool cold_start;
 	enum quorum quorum;
 	bool receives_alone; /* See responder_receives_alone(). */
