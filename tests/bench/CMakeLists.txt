@@ -1,12 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# Programs that hack/bench runs: each prints one JSON object per metric. bench(NAME LIB...)
-function(bench name)
-  add_executable(${name} ${name}.c)
-  target_link_libraries(${name} PRIVATE ${ARGN} warnings)
-endfunction()
-bench(config_bench config base_shell)
-bench(webhook_bench admit_core serve x509 PkgConfig::SSL PkgConfig::CRYPTO PkgConfig::JSONC ev)
-bench(admit_bench admit_core)
-bench(allocator_bench operator_core)
-bench(health_bench mesh)
-bench(bypass_bench dataplane_kernel)
+# hack/bench runs this program, which prints one JSON object per metric.
+add_executable(admit_bench admit_bench.c)
+target_link_libraries(admit_bench PRIVATE admit_core warnings)

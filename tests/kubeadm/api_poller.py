@@ -26,7 +26,6 @@ class ApiPoller:
         self.requests = self.outage = self.moves = 0
         self._ns, self._vip, self._path, self._timeout = cluster.client().ns, vip, path, timeout
         self._tls = ssl.create_default_context(cafile=cluster.state / "ca.crt")
-        self._tls.check_hostname = False  # The API server's certificate does not list keepalived's VIPs.
         self._tls.load_cert_chain(cluster.state / "admin.crt", cluster.state / "admin.key")
         self._stop = threading.Event()
         self._successes, self._macs = [], []
