@@ -140,3 +140,23 @@ def test_the_steps_of_test_debian_do_not_run_on_the_host(tmp_path, step):
     result = subprocess.run([ROOT / "hack/test-debian", step], env={"PATH": tmp_path, "HOME": tmp_path}, cwd=tmp_path,
                             capture_output=True, text=True, check=False)
     assert result.returncode != 0 and "runs only inside the temporary system" in result.stderr, result.stderr
+
+
+@pytest.mark.parametrize("arguments", [["--help"], ["-h"], ["unit", "--help"]], ids=" ".join)
+@pytest.mark.parametrize("script", sorted(path.name for path in (ROOT / "hack").iterdir() if path.is_file() and os.access(path, os.X_OK)))
+def test_help_comes_before_any_work(tmp_path, script, arguments):
+    """The script runs in a copy of the scripts, and can start no program that would build or install anything."""
+    project, programs = tmp_path / "project", tmp_path / "bin"
+    for directory in "hack", "tests/bench/compare":
+        shutil.copytree(ROOT / directory, project / directory)
+    programs.mkdir()
+    for name in "bash dirname sed".split():
+        (programs / name).symlink_to(shutil.which(name))
+    (programs / "python3").symlink_to(sys.executable)
+    before = sorted(tmp_path.rglob("*"))
+    result = subprocess.run([project / "hack" / script, *arguments], env={"PATH": programs, "HOME": tmp_path, "PYTHONDONTWRITEBYTECODE": "1"},
+                            cwd=tmp_path, capture_output=True, text=True, check=False, timeout=60)
+    summary = (ROOT / "hack" / script).read_text().splitlines()[2].strip('#" ')
+    assert (result.returncode, result.stderr) == (0, "")
+    assert summary in " ".join(result.stdout.split())
+    assert sorted(tmp_path.rglob("*")) == before
