@@ -26,7 +26,7 @@ rules:
     resources: [configmaps]
     resourceNames: [kube-proxy]
     verbs: [list, watch]
-  # Inject the CA bundle into the admission and conversion webhooks, and create or upgrade the CRDs.
+  # Inject the CA bundle into the admission webhooks, and create or upgrade the CRDs.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     verbs: [list, watch]

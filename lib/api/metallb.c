@@ -247,7 +247,10 @@ static const struct field peer_fields[] = {
 };
 static const struct shape peer_shape = SHAPE(peer_fields, struct bgppeer);
 
-/* In v1beta1, absent timers decode to zero, matching the conversion to v1beta2. */
+/*
+ * The API server stores a v1beta1 BGPPeer as v1beta2 without changing any field. An absent field
+ * therefore gets the default of v1beta2, although the schema of v1beta1 has none.
+ */
 static const struct field v1beta1_peer_spec_fields[] = {
 	{"myASN", FT_INT, FF_REQUIRED | FF_INT64 | FF_MIN | FF_MAX, PEER(my_asn), .min = 0,
 	 .max = UINT32_MAX},
@@ -255,9 +258,9 @@ static const struct field v1beta1_peer_spec_fields[] = {
 	 .max = UINT32_MAX},
 	{"peerAddress", FT_STRING, FF_REQUIRED, PEER(peer_address)},
 	{"sourceAddress", FT_STRING, 0, PEER(source_address)},
-	{"peerPort", FT_INT, FF_MIN | FF_MAX, PEER(peer_port), .min = 0, .max = 16384},
-	{"holdTime", FT_DURATION, 0, PEER(hold_ns)},
-	{"keepaliveTime", FT_DURATION, 0, PEER(keepalive_ns)},
+	{"peerPort", FT_INT, FF_MIN | FF_MAX, PEER(peer_port), .min = 0, .max = 16384, .def = 179},
+	{"holdTime", FT_DURATION, 0, PEER(hold_ns), .def = DURATION_UNSET},
+	{"keepaliveTime", FT_DURATION, 0, PEER(keepalive_ns), .def = DURATION_UNSET},
 	{"routerID", FT_STRING, 0, PEER(router_id)},
 	{"nodeSelectors", FT_LIST, 0, PEER(node_selectors), .shape = &v1beta1_selector},
 	{"password", FT_STRING, 0, PEER(password)},
@@ -282,15 +285,13 @@ static const struct field v1beta1_peer_spec_fields[] = {
 	FROM("peerASNFrom", PEER_PEER_ASN, value_source),
 };
 
+/* The schema of v1beta1 allows port 0, but the admission webhook sees the object as v1beta2. */
 static bool v1beta1_peer_finish(struct decoder *d, void *base)
 {
-	struct bgppeer *peer = base;
+	const struct bgppeer *peer = base;
 
-	(void)d;
-	/* Conversion drops a zero port, so the v1beta2 default applies. */
-	if (peer->peer_port == 0)
-		peer->peer_port = 179;
-	return true;
+	return peer->peer_port != 0 ||
+	       decode_fail(d, "spec.peerPort: 0 is not a port; omit the field to use port 179");
 }
 
 static const struct shape v1beta1_peer_spec = SHAPE(v1beta1_peer_spec_fields, struct bgppeer);

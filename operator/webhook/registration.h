@@ -36,12 +36,8 @@ struct registration {
 	char *owner_uid;             /* NULL until the owner has been fetched */
 	bool is_helm_release;        /* Helm has created the ClusterRole options->owner. */
 	bool conditions_unsupported; /* The API server drops matchConditions. */
-	/*
-	 * `unregistering` removes the webhooks and disables conversion in the BGPPeer CRD.
-	 * `established` means that the webhook has been served long enough for failurePolicy Fail,
-	 * and enables conversion. If neither flag is set, the CRD is left unchanged.
-	 */
-	bool unregistering, established;
+	/* The webhook has been served long enough for failurePolicy Fail. */
+	bool established;
 	bool server_was_ready;    /* the webhook Deployment has had a ready pod since startup */
 	bool lacks_issuer;        /* This standby has waited in vain for a certificate. */
 	bool configuration_seen;  /* the configuration has existed since startup */
@@ -50,7 +46,7 @@ struct registration {
 	usec_t scaled_down_since; /* when the webhook Deployment lost its replicas, or 0 */
 	usec_t restore_at;        /* earliest time to create a missing registration */
 	usec_t established_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
-	/* The CA bundle that is registered for both admission and conversion, and since when. */
+	/* The CA bundle that is registered, and since when. */
 	char *candidate;
 	usec_t candidate_since;
 	char *trusted; /* the last candidate that has had time to take effect, or NULL */
@@ -75,9 +71,12 @@ bool registration_observe(struct registration *r, const struct registration_inpu
  */
 void registration_next(struct registration *r, const struct registration_input *in,
 		       struct write_request *request);
-/* Fills in the next request for the BGPPeer CRD, if any. Call it after registration_next(). */
-void registration_next_crd(const struct registration *r, const struct registration_input *in,
-			   struct write_request *request);
+/*
+ * Fills in a request that removes the conversion webhook from the BGPPeer CRD, if it has one.
+ * MetalLB registers that webhook, and nothing serves it after a migration, so every request for a
+ * v1beta1 BGPPeer would fail. Both versions of our CRD have the same fields, and need no webhook.
+ */
+void registration_next_crd(const struct registration_input *in, struct write_request *request);
 /* Handles the result of the GET that registration_next() requested last. */
 void registration_fetched(struct registration *r, const struct kube_result *result);
 /* Handles the result of the JSON patch that adds matchConditions. */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the decisions in registration.c to the watches, the writer and certificate rotation. The
- * leader reconciles the ValidatingWebhookConfiguration and the BGPPeer CRD's conversion settings.
- * They publish the CA bundle, and rotation switches to a new CA only after the API server trusts
- * it.
+ * leader reconciles the ValidatingWebhookConfiguration, which publishes the CA bundle. Rotation
+ * switches to a new CA only after the API server trusts it.
  */
 #include "operator/webhook/webhook_manager.h"
 
@@ -96,7 +95,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	};
 
 	if (strcmp(key, WEBHOOK_CRD) == 0) {
-		registration_next_crd(&mgr->state, &in, request);
+		registration_next_crd(&in, request);
 		return;
 	}
 	if (!is_synced(mgr))

@@ -61,9 +61,6 @@ static bool find_remaining(struct api_client *c, const char *ns, struct buf *spe
 static bool delete_remaining(struct api_client *c, const char *ns, const char *speakers,
 			     bool webhooks)
 {
-	_cleanup_(buf_fini) struct buf patch = {0};
-
-	webhook_conversion_format_none(&patch);
 	terminal_printf(stderr,
 			"kubectl-metallb: timed out waiting for the operator to clean up; "
 			"deleting:%s%s%s\n",
@@ -71,8 +68,7 @@ static bool delete_remaining(struct api_client *c, const char *ns, const char *s
 			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
 	return (!*speakers || api_client_delete(c, &kube_daemonsets, ns, speakers)) &&
 	       (!webhooks ||
-		(api_client_patch(c, &kube_crds, ns, WEBHOOK_CRD, buf_str(&patch)) &&
-		 api_client_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
+		api_client_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION));
 }
 
 static bool remove_all(struct api_client *c, const char *ns)

@@ -14,9 +14,6 @@
 #include "operator/webhook/admission/admit_impl.h"
 #include "operator/webhook/admission/review.h"
 
-#define GROUP "admission.k8s.io"
-#define KIND  "AdmissionReview"
-
 void admit_result_fini(struct admit_result *res)
 {
 	buf_fini(&res->message);
@@ -254,7 +251,7 @@ static void format_result(const struct review *r, const struct admit_result *res
 			 res->code == 403 ? "Forbidden" : "BadRequest", buf_str(&res->message));
 	for (size_t i = 0; i < res->n_warnings; i++)
 		json_append(json_child(response, "warnings", "[]"), "%s", res->warnings[i]);
-	review_format(r, KIND, response, out);
+	review_format(r, response, out);
 }
 
 /* Denies an oversized request, parsing only the envelope and not the objects. */
@@ -279,7 +276,7 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 		buf_truncate(&rest, rest.len - (end - start - 1));
 	}
 	if (review_cost(buf_str(&rest), rest.len) > REVIEW_COST_MAX ||
-	    !review_decode(&r, buf_str(&rest), rest.len, GROUP, KIND, &err)) {
+	    !review_decode(&r, buf_str(&rest), rest.len, &err)) {
 		buf_printf(out, "%s\n", reason);
 		return 413;
 	}
@@ -301,7 +298,7 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 
 	if (review_cost(body, len) > REVIEW_COST_MAX)
 		return reject_oversized(kind, body, len, out, outcome);
-	if (!review_decode(&r, body, len, GROUP, KIND, &err)) {
+	if (!review_decode(&r, body, len, &err)) {
 		buf_printf(out, "%s\n", err.msg);
 		return 400;
 	}

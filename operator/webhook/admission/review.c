@@ -10,6 +10,9 @@
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 
+#define GROUP "admission.k8s.io"
+#define KIND  "AdmissionReview"
+
 size_t review_cost(const char *body, size_t len)
 {
 	static const uint16_t penalty[256] = {['{'] = 600, ['['] = 150, [','] = 150, ['"'] = 60,
@@ -21,7 +24,8 @@ size_t review_cost(const char *body, size_t len)
 	return cost;
 }
 
-size_t review_skip(const char *s, size_t len, size_t i)
+/* Returns the offset of the ',' or closing bracket that follows the value at `i`, or `len`. */
+static size_t review_skip(const char *s, size_t len, size_t i)
 {
 	size_t depth = 0;
 
@@ -52,7 +56,8 @@ size_t review_skip(const char *s, size_t len, size_t i)
 	return len;
 }
 
-size_t review_skip_space(const char *s, size_t len, size_t i)
+/* Returns the offset after any whitespace at `i`. */
+static size_t review_skip_space(const char *s, size_t len, size_t i)
 {
 	while (i < len && strchr(" \t\r\n", s[i]) && s[i])
 		i++;
@@ -96,7 +101,8 @@ static void tokener_freep(struct json_tokener **t)
 		json_tokener_free(*t);
 }
 
-struct json_object *review_parse(const char *body, size_t len, struct err *err)
+/* Parses exactly one JSON value. The caller owns the reference. Returns NULL on error. */
+static struct json_object *review_parse(const char *body, size_t len, struct err *err)
 {
 	_cleanup_(tokener_freep) struct json_tokener *t = json_tokener_new_ex(REVIEW_DEPTH_MAX);
 	struct json_object *root;
@@ -129,17 +135,7 @@ struct json_object *review_get(struct json_object *o, const char *name, enum jso
 	return json_object_is_type(v, type) ? v : NULL;
 }
 
-static bool is_version_of(const char *api_version, const char *group)
-{
-	size_t n = strlen(group);
-
-	return strncmp(api_version, group, n) == 0 && api_version[n] == '/' &&
-	       (strcmp(api_version + n + 1, "v1") == 0 ||
-		strcmp(api_version + n + 1, "v1beta1") == 0);
-}
-
-bool review_decode(struct review *r, const char *body, size_t len, const char *group,
-		   const char *kind, struct err *err)
+bool review_decode(struct review *r, const char *body, size_t len, struct err *err)
 {
 	struct review review = {.root = review_parse(body, len, err)};
 	const char *reason = NULL;
@@ -149,8 +145,9 @@ bool review_decode(struct review *r, const char *body, size_t len, const char *g
 	review.api_version = kube_json_str(review.root, "apiVersion");
 	review.request = review_get(review.root, "request", json_type_object);
 	review.uid = kube_json_str(review.request, "uid");
-	if (strcmp(kube_json_str(review.root, "kind"), kind) != 0 ||
-	    !is_version_of(review.api_version, group))
+	if (strcmp(kube_json_str(review.root, "kind"), KIND) != 0 ||
+	    (strcmp(review.api_version, GROUP "/v1") != 0 &&
+	     strcmp(review.api_version, GROUP "/v1beta1") != 0))
 		reason = "unexpected apiVersion or kind";
 	else if (!review.request)
 		reason = "request is missing";
@@ -160,7 +157,7 @@ bool review_decode(struct review *r, const char *body, size_t len, const char *g
 		reason = "request.uid is too long";
 	if (reason) {
 		review_fini(&review);
-		return err_set(err, "not a %s of %s: %s", kind, group, reason);
+		return err_set(err, "not a %s of %s: %s", KIND, GROUP, reason);
 	}
 	*r = review;
 	return true;
@@ -172,8 +169,8 @@ void review_fini(struct review *r)
 	*r = (struct review){0};
 }
 
-void review_format(const struct review *r, const char *kind, json_object *response, struct buf *out)
+void review_format(const struct review *r, json_object *response, struct buf *out)
 {
-	json_write(out, "{'apiVersion':%s, 'kind':%s, 'response':%p}", r->api_version, kind,
+	json_write(out, "{'apiVersion':%s, 'kind':%s, 'response':%p}", r->api_version, KIND,
 		   response);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Code shared by AdmissionReview and ConversionReview: parses untrusted request bodies and writes
- * the response envelope. No I/O.
+ * Parses the untrusted body of an AdmissionReview request, and writes the envelope of the response.
+ * No I/O.
  */
 #ifndef OPERATOR_REVIEW_H
 #define OPERATOR_REVIEW_H
@@ -29,10 +29,6 @@ size_t review_cost(const char *body, size_t len);
  * strings, without parsing the JSON. Returns false if the member is absent.
  */
 bool review_find(const char *body, size_t len, const char *name, size_t *start, size_t *end);
-/* Returns the offset of the ',' or closing bracket that follows the value at `i`, or `len`. */
-size_t review_skip(const char *body, size_t len, size_t i);
-/* Returns the offset after any whitespace at `i`. */
-size_t review_skip_space(const char *body, size_t len, size_t i);
 
 struct review {
 	struct json_object *root;
@@ -41,17 +37,13 @@ struct review {
 };
 
 /*
- * Parses a v1 or v1beta1 review of the given group and kind, which must have a request.uid. Returns
- * false and sets `err` if the body is invalid. Release `r` with review_fini().
+ * Parses a v1 or v1beta1 AdmissionReview, which must have a request.uid. Returns false and sets
+ * `err` if the body is invalid. Release `r` with review_fini().
  */
-bool review_decode(struct review *r, const char *body, size_t len, const char *group,
-		   const char *kind, struct err *err);
+bool review_decode(struct review *r, const char *body, size_t len, struct err *err);
 void review_fini(struct review *r);
-/* Parses exactly one JSON value. The caller owns the reference. Returns NULL on error. */
-struct json_object *review_parse(const char *text, size_t len, struct err *err);
 /* Appends the reply to the review. Takes over the reference to `response`. */
-void review_format(const struct review *r, const char *kind, struct json_object *response,
-		   struct buf *out);
+void review_format(const struct review *r, struct json_object *response, struct buf *out);
 
 /* Returns a borrowed member, or NULL if it is absent or has another type. */
 struct json_object *review_get(struct json_object *o, const char *name, enum json_type type);

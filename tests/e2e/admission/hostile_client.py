@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Floods the webhook with the most expensive admission and conversion requests that it accepts. Runs in a pod.
+"""Floods the webhook with the most expensive admission requests that it accepts. Runs in a pod.
 
     hostile_client.py SECONDS CONNECTIONS ADDRESS...
 
@@ -29,15 +29,6 @@ def review(kind, spec, old=None, dry_run=True):
     return json.dumps(envelope, separators=(",", ":")).encode()
 
 
-def conversion(count):
-    spec = {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "nodeSelectors": [{"matchLabels": {"a": "b"}}] * 20}
-    meta = {"name": "hostile", "namespace": "metallb-system"}
-    peer = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": meta, "spec": spec}
-    request = {"uid": "u", "desiredAPIVersion": "metallb.io/v1beta1", "objects": [peer] * count}
-    envelope = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "ConversionReview", "request": request}
-    return json.dumps(envelope, separators=(",", ":")).encode()
-
-
 def ranges(count):
     return [f"2001:db8:{i:x}::1-2001:db8:{i:x}:ffff:ffff:ffff:ffff:fffe" for i in range(count)]
 
@@ -48,8 +39,6 @@ def bodies():
     yield POOL, review("IPAddressPool", {"addresses": ranges(4096)}, {"addresses": ranges(4095)})
     yield ADVERTISEMENT, review("L2Advertisement", {"nodeSelectors": [{}] * 10000})
     yield ADVERTISEMENT, review("L2Advertisement", {"interfaces": texts})
-    yield ADVERTISEMENT, review("L2Advertisement", {"nodeSelectors": [{}] * 10000})
-    yield "/convert", conversion(1500)
     yield ADVERTISEMENT, review("L2Advertisement", {"nodeSelectors": [{}] * 10000})
     yield POOL, review("IPAddressPool", {"addresses": ["198.18.0.0/24"]}, dry_run=False)
 

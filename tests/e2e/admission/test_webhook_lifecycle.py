@@ -7,7 +7,6 @@ import contextlib
 import datetime
 import json
 import os
-import shlex
 import signal
 import time
 
@@ -20,11 +19,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from tests.cluster import Cluster
-from tests.e2e.admission.webhook import (
-    CONFIGURATION, DEFAULT, ApplyLoop, apply_try, is_registered, kubectl_try, policies, wait_registered,
-)
+from tests.e2e.admission.webhook import CONFIGURATION, DEFAULT, ApplyLoop, apply_try, is_registered, policies, wait_registered
 from tests.e2e.lab import SYSTEM, component_ready, wait_installed
-from tests.kubeadm import docs
 
 SECRET = "metallb-webhook-cert"
 POOL = """
@@ -32,6 +28,12 @@ apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: {name: %s, namespace: metallb-system}
 spec: {addresses: [%s]}
+"""
+OLD_PEER = """
+apiVersion: metallb.io/v1beta1
+kind: BGPPeer
+metadata: {name: old, namespace: metallb-system}
+spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, %s}
 """
 
 
@@ -73,40 +75,38 @@ def test_registration(registered):
     assert rejects_invalid_pool(registered)
 
 
-def test_conversion(registered):
-    """A BGPPeer round-trips between v1beta1 and v1beta2 without loss."""
-    old = """
-apiVersion: metallb.io/v1beta1
-kind: BGPPeer
-metadata: {name: converted, namespace: metallb-system}
-spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keepaliveTime: 30s}
-"""
-
+def test_v1beta1_peer(registered):
+    """Both versions show the same BGPPeer, and a write through v1beta1 keeps the fields that MetalLB has only in v1beta2."""
     def get(version):
-        text = registered.kubectl("get", f"bgppeers.{version}.metallb.io", "converted", "-n", SYSTEM, "-o", "json")
-        return json.loads(text)
+        return json.loads(registered.kubectl("get", f"bgppeers.{version}.metallb.io", "old", "-n", SYSTEM, "-o", "json"))["spec"]
 
-    registered.kubectl("apply", "-f", "-", stdin=old)
+    def patch(version, operation, path, value):
+        """Unlike `kubectl replace`, a patch cannot conflict with the operator's status updates."""
+        registered.kubectl("patch", f"bgppeers.{version}.metallb.io", "old", "-n", SYSTEM, "--type=json", "-p",
+                           json.dumps([{"op": operation, "path": path, "value": value}]))
+
+    code, text = apply_try(registered, OLD_PEER % "peerPort: 0")
+    assert code != 0 and "spec.peerPort" in text, text
+    registered.kubectl("apply", "-f", "-", stdin=OLD_PEER % "holdTime: 90s")
     try:
-        new = get("v1beta2")
-        assert new["apiVersion"] == "metallb.io/v1beta2" and new["spec"]["holdTime"] == "90s"
-        # Fields that exist only in v1beta2 survive a write through v1beta1.
-        patch = {"spec": {"vrf": "red", "passwordSecret": {"name": "s"}, "connectTime": "5s"}}
-        registered.kubectl(
-            "patch", "bgppeers.v1beta2.metallb.io", "converted", "-n", SYSTEM, "--type=merge", "-p", json.dumps(patch)
-        )
-        seen = get("v1beta1")
-        assert "vrf" not in seen["spec"] and "red" in seen["metadata"]["annotations"]["metallb.io/v1beta2-fields"]
-        seen["spec"]["holdTime"] = "60s"
-        # Unlike `kubectl replace`, a patch cannot conflict with the operator's status updates.
-        write = [{"op": "replace", "path": "/spec", "value": seen["spec"]},
-                 {"op": "replace", "path": "/metadata/annotations", "value": seen["metadata"]["annotations"]}]
-        registered.kubectl("patch", "bgppeers.v1beta1.metallb.io", "converted", "-n", SYSTEM, "--type=json", "-p", json.dumps(write))
-        after = get("v1beta2")["spec"]
-        assert after["holdTime"] == "60s" and after["vrf"] == "red" and after["connectTime"] == "5s"
-        assert after["passwordSecret"] == {"name": "s"}
+        assert get("v1beta2").items() >= {"holdTime": "90s", "peerPort": 179}.items() and "keepaliveTime" not in get("v1beta2")
+        spec = get("v1beta2") | {"vrf": "red", "passwordSecret": {"name": "s"}, "connectTime": "5s"}
+        patch("v1beta2", "replace", "/spec", spec)
+        patch("v1beta1", "replace", "/spec", get("v1beta1") | {"holdTime": "60s"})
+        assert get("v1beta2") == spec | {"holdTime": "60s"}
     finally:
-        registered.api.delete("BGPPeer", "converted", SYSTEM)
+        registered.api.delete("BGPPeer", "old", SYSTEM)
+
+
+def test_metallbs_conversion_webhook_is_turned_off(registered):
+    """Nothing serves that webhook after a migration."""
+    def conversion():
+        return registered.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"]
+
+    service = {"name": "metallb-webhook-service", "namespace": SYSTEM, "path": "/convert"}
+    webhook = {"conversionReviewVersions": ["v1"], "clientConfig": {"service": service}}
+    registered.api.patch("CustomResourceDefinition", "bgppeers.metallb.io", {"spec": {"conversion": {"strategy": "Webhook", "webhook": webhook}}})
+    registered.wait_for(lambda: conversion() == {"strategy": "None"}, 30, "the conversion webhook to be turned off")
 
 
 @pytest.mark.parametrize("damage", ["deleted", "emptied", "garbage"])
@@ -297,22 +297,12 @@ def test_repeated_fresh_install(scratch_cluster):
         remove_all(scratch_cluster)
 
 
-def check_orphaned_conversion(cluster):
-    """Checks a leftover BGPPeer CRD that still refers to the deleted conversion webhook. The storage version, v1beta2,
-    stays readable, and v1beta1 is readable after a patch disables conversion.
-    """
-    peer = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "left", "namespace": SYSTEM}}
-    peer["spec"] = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
+def check_leftover_peer_crd(cluster):
+    """The BGPPeer CRD outlives the namespace. Both of its versions must work without any of our pods."""
     cluster.kubectl("create", "namespace", SYSTEM)
-    cluster.apply(peer)
-    cluster.kubectl("get", "bgppeers.v1beta2.metallb.io", "left", "-n", SYSTEM)
-    code, text = kubectl_try(cluster, "get", "bgppeers.v1beta1.metallb.io", "left", "-n", SYSTEM)
-    assert code != 0 and "conversion webhook" in text
-    (patch,) = docs.commands("how-to/troubleshooting", "Reading a BGPPeer fails after uninstallation")
-    cluster.kubectl(*shlex.split(patch)[1:])
-    reading = ("get", "bgppeers.v1beta1.metallb.io", "left", "-n", SYSTEM)
-    cluster.wait_for(lambda: kubectl_try(cluster, *reading)[0] == 0, 20, "the old version readable")
-    cluster.kubectl("delete", "bgppeers.v1beta2.metallb.io", "left", "-n", SYSTEM)
+    cluster.kubectl("apply", "-f", "-", stdin=OLD_PEER % "holdTime: 90s")
+    cluster.kubectl("get", "bgppeers.v1beta2.metallb.io", "old", "-n", SYSTEM)
+    cluster.kubectl("delete", "bgppeers.v1beta1.metallb.io", "old", "-n", SYSTEM)
 
 
 def test_killed_and_namespace_deleted(scratch_cluster):
@@ -338,7 +328,7 @@ def test_killed_and_namespace_deleted(scratch_cluster):
 
     scratch_cluster.wait_for(deleted, 90, "deletion of the namespace")
     scratch_cluster.wait_for(lambda: not policies(scratch_cluster), 60, "garbage collection of the webhook configuration")
-    check_orphaned_conversion(scratch_cluster)
+    check_leftover_peer_crd(scratch_cluster)
     # Reinstallation works.
     scratch_cluster.kubectl("apply", "-k", DEFAULT)
     wait_registered(scratch_cluster)

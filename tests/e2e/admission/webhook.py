@@ -31,10 +31,8 @@ def policies(cluster):
 
 
 def is_registered(cluster):
-    """Returns whether validation fails closed and the conversion webhook is configured."""
-    crd = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io") or {}
-    strategy = crd.get("spec", {}).get("conversion", {}).get("strategy")
-    return "Fail" in policies(cluster) and strategy == "Webhook"
+    """Returns whether validation fails closed."""
+    return "Fail" in policies(cluster)
 
 
 def wait_registered(cluster, timeout=60):

@@ -14,6 +14,7 @@ from tests.e2e.install.bare import ROOT, addresses, custom, preassigned_ips, ser
 from tests.e2e.install.bystanders import Bystanders
 from tests.e2e.install.chart_lab import speakers
 from tests.e2e.install.old_metallb import FRR_K8S
+from tests.e2e.install.old_peer import use_v1beta1_peer
 from tests.e2e.lab import SYSTEM, pod_ready, repeat_write
 from tests.support.bgp.routers import ASN, Frr
 
@@ -162,6 +163,7 @@ class Site:
             return False
 
         cluster.wait_for(is_rejected, 120, "the webhook to reject a bad pool", interval=1)
+        use_v1beta1_peer(cluster)
         repeat_write(lambda: cluster.api.patch("IPAddressPool", "old", {"spec": {"addresses": ["-".join(self.layer2), f"{self.spare}/32"]}}, SYSTEM))
         service(cluster, "new")
         cluster.wait_for(lambda: addresses(cluster, "new") == [self.spare], 60, "an IP for a new Service")

@@ -215,8 +215,6 @@ def test_apply_twice(cluster, tmp_path, source, server_side):
     shell(cluster, f"kubectl apply {arguments} && kubectl metallb wait")
     assert all_speakers_metallb_c(cluster)
     cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
-    if source == "manifests":
-        cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the conversion webhook")
     assert_reapplying_changes_nothing(cluster, arguments)
 
 

@@ -131,7 +131,7 @@ static void bgp_kinds_are_decoded(void **state)
 	p = decode_ok(API_BGPPEER, "{'apiVersion':'metallb.io/v1beta1'," META
 				   ",'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
 	assert_int_equal(p->peer_port, 179);
-	assert_true(p->hold_ns == 0 && p->keepalive_ns == 0);
+	assert_true(p->hold_ns == DURATION_UNSET && p->keepalive_ns == DURATION_UNSET);
 	assert_true(p->connect_ns == DURATION_UNSET);
 	assert_string_equal(p->interface, "");
 	api_object_free(&p->obj);
@@ -298,6 +298,10 @@ static void errors_name_object_and_field(void **state)
 		enum api_kind kind;
 		const char *text, *reason;
 	} cases[] = {
+		{API_BGPPEER,
+		 "{'apiVersion':'metallb.io/v1beta1'," META
+		 ",'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1','peerPort':0}}",
+		 "BGPPeer n/x: spec.peerPort: 0 is not a port; omit the field to use port 179"},
 		{API_IPADDRESSPOOL, "[]", "IPAddressPool (no name): must be an object, not array"},
 		{API_IPADDRESSPOOL, "{}", "IPAddressPool (no name): metadata: name is required"},
 		{API_IPADDRESSPOOL, "{" META "}", "IPAddressPool n/x: spec is required"},
