@@ -51,6 +51,7 @@ struct testbed {
 	bool restarts_only;   /* Speakers only restart or stall, so no VIP may move. */
 	/* If restarts_only is set: a bitmask of all nodes that have owned each VIP. */
 	unsigned owners[ADDRESSES];
+	unsigned last_owner[ADDRESSES];     /* A bitmask too, which a lapse does not clear. */
 	bool cold_start[ADDRESSES];         /* See node_is_forgotten(). */
 	unsigned healthy_owners[ADDRESSES]; /* Each VIP's owner, unless it gets the single fault. */
 	bool partial;                       /* The run includes partial node failures. */
@@ -187,24 +188,52 @@ static bool has_single_owner(const struct testbed *t, unsigned a)
 	return true;
 }
 
-/* Fails if VIP `a` has changed its owner, because a move drops open connections. */
+/* Returns the bit of the node in `set`, which must not be empty, that ranks first for VIP `a`. */
+static unsigned best_ranked(const struct sim *s, unsigned set, unsigned a)
+{
+	struct announce_candidate ranked[NODES_MAX] = {0};
+	struct ip ip = address(service_of(a)); /* A Service's first IP ranks the nodes for both. */
+	unsigned n = 0, best = 0;
+
+	for (unsigned i = 0; i < s->n; i++)
+		if (set >> i & 1)
+			ranked[n++].node = s->nodes[i].name;
+	announce_elect_rank(ranked, n, &ip);
+	while (s->nodes[best].name != ranked[0].node)
+		best++;
+	return 1u << best;
+}
+
+/*
+ * Fails if VIP `a` has changed its owner, because a move drops open connections. A lapsed or
+ * forgotten owner may lose the VIP to any node. After a forgotten one, the VIP has a cold start,
+ * and may then move on, but only to better-ranked nodes.
+ */
 static void moves_check(struct testbed *t, unsigned a)
 {
-	t->owners[a] |= vip_owners(&t->s, 0, number_of(a));
+	unsigned owners = vip_owners(&t->s, 0, number_of(a));
+
+	t->owners[a] |= owners;
+	if (owners)
+		t->last_owner[a] = owners;
 	for (unsigned i = 0; i < t->s.n; i++)
 		if (t->gateway && !node_has_gateway(&t->s, i))
 			t->lacked_gateway |= 1u << i;
 	/* A node that loses or gains the gateway can cause a move, and preemption can follow. */
 	if (a == ROUTED && t->owners[a] & t->lacked_gateway)
 		return;
-	for (unsigned i = 0; i < t->s.n; i++)
-		if (t->owners[a] == 1u << i && node_is_forgotten(&t->s, i))
-			t->cold_start[a] = true;
-	for (unsigned i = 0; i < t->s.n; i++)
-		if (t->s.nodes[i].lapsed)
+	for (unsigned i = 0; i < t->s.n; i++) {
+		bool forgotten = t->last_owner[a] == 1u << i && node_is_forgotten(&t->s, i);
+
+		t->cold_start[a] |= forgotten;
+		if (forgotten || t->s.nodes[i].lapsed)
 			t->owners[a] &= ~(1u << i);
-	if (!t->cold_start[a] && t->owners[a] & (t->owners[a] - 1))
+	}
+	if (!owners || !(t->owners[a] & (t->owners[a] - 1)))
+		return;
+	if (!t->cold_start[a] || !(owners & best_ranked(&t->s, t->owners[a], a)))
 		fail(&t->s, "address %u of s%u has moved", a / SERVICES, service_of(a));
+	t->owners[a] = owners;
 }
 
 static void violation_begin(struct testbed *t, unsigned a)
@@ -870,6 +899,9 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 		s->on_node_readiness = on_node_readiness;
 	}
 	testbed_start(t);
+	/* Record the owners now, because the first fault can stop them before the first sample. */
+	for (unsigned a = 0; a < ADDRESSES && t->restarts_only; a++)
+		moves_check(t, a);
 	if (rand_below(s, 2))
 		proxies_slow_down(s);
 	for (unsigned i = 0; i < FAULTS; i++) {
