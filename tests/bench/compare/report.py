@@ -74,5 +74,4 @@ def conditions(data):
     """Returns one sentence."""
     versions, machine, runs = data["versions"], data["machine"], data["runs"]
     return (f"Measured on {data['date']} with {OURS} {versions[OURS]}, {THEIRS} {versions[THEIRS]} and Kubernetes {versions['Kubernetes']}, "
-            f"{'once' if runs == 1 else f'{runs} times'}, on {machine['cores']} cores ({machine['cpu']}) "
-            f"with a load average of {data['load']['before']:.1f} at the start.")
+            f"{'once' if runs == 1 else f'{runs} times'}, on {machine['cores']} cores ({machine['cpu']}).")
