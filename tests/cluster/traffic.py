@@ -276,7 +276,7 @@ class Streams(Worker):
 
 
 class Downloads(Worker):
-    """Starts one of the backend image's 8-second downloads per second. `broken` counts those that began but did not finish."""
+    """Starts one of the backend image's 8-second downloads per second. `started` counts all of them, and `broken` those that began but did not finish."""
 
     SIZE = 8192
     PATIENCE_S = 20  # without data; shorter than the wait at the end of the `with` block
@@ -284,7 +284,7 @@ class Downloads(Worker):
     def __init__(self, client, target):
         super().__init__(client.ns)
         self._target = target
-        self.broken = 0
+        self.started = self.broken = 0
 
     def body(self):
         self.ready()
@@ -294,6 +294,7 @@ class Downloads(Worker):
         tasks = []
         while not self.stopping.is_set():
             tasks.append(asyncio.create_task(self._download()))
+            self.started += 1
             await asyncio.sleep(1)
         await asyncio.gather(*tasks)
 

@@ -6,26 +6,29 @@ import statistics
 
 Row = collections.namedtuple("Row", "scenario unit in_readme title")
 
+ROLLOUTS = "in two rollouts of a pod with a preStop hook and `externalTrafficPolicy: Local`"
 ROWS = {
-    "failover": Row("failover", "s", True, "Failover of a layer 2 VIP after a link failure"),
+    "failover": Row("failover", "s", True, "Time to move a layer 2 VIP after its node's link fails"),
     "allocation": Row("allocation", "s", True, "Time to assign IPs to 1,000 Services"),
-    "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods for that"),
-    "burst_cpu": Row("burst", "s", True, "CPU time per node for 1,000 new BGP Services"),
-    "burst_duration": Row("burst", "s", False, "Time until the last route, at 20 Services per second"),
+    "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods to assign those IPs"),
+    "burst_cpu": Row("burst", "s", True, "CPU time per node to advertise 1,000 new Services with BGP"),
+    "burst_duration": Row("burst", "s", False, "Time until the last of those routes, at 20 new Services per second"),
     "burst_memory": Row("burst", "MiB", True, "Memory per node with 1,000 BGP Services"),
-    "crowd_memory": Row("crowd", "MiB", True, "Memory per node among 3,000 other Services"),
-    "crowd_cpu": Row("crowd", "s", False, "CPU time per node to start among them"),
-    "idle_memory": Row("idle", "MiB", True, "Memory of all pods on three nodes"),
+    "crowd_memory": Row("crowd", "MiB", True, "Memory per node in a cluster with 3,000 ClusterIP Services"),
+    "crowd_cpu": Row("crowd", "s", False, "CPU time per node to start in that cluster"),
+    "idle_memory": Row("idle", "MiB", True, "Memory of the whole installation on three idle nodes"),
     "idle_speaker_cpu": Row("idle", "ms", False, "CPU time per second of an idle node"),
-    "hook_requests": Row("rollout", "", True, "Failed or slow requests in `Local` rollouts with a preStop hook"),
-    "no_hook_requests": Row("rollout", "", True, "The same without a hook"),
-    "hook_downloads": Row("rollout", "", True, "Broken downloads in the rollouts with the hook"),
-    "no_hook_downloads": Row("rollout", "", False, "Broken downloads in the rollouts without a hook"),
-    "connections": Row("idle", "", True, "API connections of all pods on three nodes"),
-    "speaker_connections": Row("idle", "", False, "API connections of one speaker"),
-    "requests": Row("idle", "", True, "API requests per hour of all pods on three nodes"),
+    "hook_requests": Row("rollout", "", True, f"Requests that fail or take over 1 s, out of about 600, {ROLLOUTS}"),
+    "hook_downloads": Row("rollout", "", True, f"Broken 8 s downloads, out of about 50, {ROLLOUTS}"),
+    "hook_requests_total": Row("rollout", "", False, "All requests in those rollouts"),
+    "hook_downloads_total": Row("rollout", "", False, "All downloads in those rollouts"),
+    "no_hook_requests": Row("rollout", "", False, "Requests that fail or take over 1 s in two such rollouts without the hook"),
+    "no_hook_downloads": Row("rollout", "", False, "Broken downloads in two such rollouts without the hook"),
+    "connections": Row("idle", "", True, "API server connections of the whole installation on three idle nodes"),
+    "speaker_connections": Row("idle", "", False, "API server connections of one speaker"),
+    "requests": Row("idle", "", True, "API requests per hour of the whole installation on three idle nodes"),
     "speaker_requests": Row("idle", "", False, "API requests per hour of one speaker"),
-    "packets": Row("idle", "", True, "Packets per second from each of three idle nodes"),
+    "packets": Row("idle", "", True, "Packets per second that each of three idle nodes sends"),
 }
 OURS, THEIRS = "metallb-c", "MetalLB"
 
@@ -50,12 +53,18 @@ def _table(header, rows):
     return "".join(f"| {' | '.join(cells)} |\n" for cells in [header, *rows]).replace("\n", f"\n|{'---|' * len(header)}\n", 1)
 
 
+def _wins(own, other):
+    """Reports whether every run in `own` has a lower value than every run in `other`. One run says nothing about the noise, so it never wins."""
+    return min(len(own), len(other)) > 1 and max(own) < min(other)
+
+
 def readme_table(data):
-    """Returns the main rows, with the lower value in bold."""
+    """Returns the main rows. The lower value is bold if the ranges of the runs do not overlap."""
     rows = []
     for key, values in medians(data, True):
-        labels = [label(key, value) for value in values]
-        rows.append([ROWS[key].title, *(f"**{text}**" if value == min(values) and len(set(labels)) > 1 else text for text, value in zip(labels, values))])
+        labels, runs = [label(key, value) for value in values], [data["results"][key][name] for name in (OURS, THEIRS)]
+        cells = [f"**{text}**" if _wins(own, other) and labels[0] != labels[1] else text for text, own, other in zip(labels, runs, runs[::-1])]
+        rows.append([ROWS[key].title, *cells])
     return _table(["Measurement (lower is better)", OURS, f"{THEIRS} {data['versions'][THEIRS]}"], rows)
 
 

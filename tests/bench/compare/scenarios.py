@@ -182,6 +182,8 @@ def rollout(system, size):
             assert load.requests[-1].ok, "the Service did not recover"
             results |= {f"{variant}_requests": sum(not request.ok or request.seconds >= 1 for request in load.requests),
                         f"{variant}_downloads": downloads.broken}
+            if variant == "hook":  # The README's titles round these totals.
+                results |= {"hook_requests_total": len(load.requests), "hook_downloads_total": downloads.started}
     return results
 
 

@@ -12,6 +12,7 @@ import subprocess
 import pytest
 import yaml
 
+from tests.bench.compare import report
 from tests.cluster.images import build_directory, find_program
 from tests.e2e.docs.pages import ROOT, Page, read
 
@@ -256,3 +257,17 @@ def test_the_index_lists_every_page():
 
 def test_the_chart_and_the_tables_show_the_recorded_comparison():
     subprocess.run([ROOT / "hack/plot", "--check"], check=True)
+
+
+@pytest.mark.parametrize("ours, theirs, cells", [
+    ([1, 2, 3], [4, 5, 6], "| **2** | 5 |"),
+    ([4, 5, 6], [1, 2, 3], "| 5 | **2** |"),
+    ([14, 16, 17], [15, 17, 17], "| 16 | 17 |"),
+    ([1, 2, 3], [3, 5, 6], "| 2 | 5 |"),
+    ([1, 1, 9], [4, 5, 6], "| 1 | 5 |"),
+    ([20.1, 20.1], [20.2, 20.2], "| 20 | 20 |"),
+    ([1], [5], "| 1 | 5 |"),
+], ids=["win", "loss", "overlap", "touching", "outlier", "rounded", "one run"])
+def test_the_readme_marks_no_win_within_the_noise(ours, theirs, cells):
+    data = {"versions": {report.THEIRS: "1.0"}, "results": {"connections": {report.OURS: ours, report.THEIRS: theirs}}}
+    assert report.readme_table(data).endswith(f" {cells}\n")
