@@ -3,6 +3,8 @@
  * Checks the requirements of the speaker-only installation, in which MetalLB's DaemonSet runs our
  * image (docs/how-to/speaker-only.md). No I/O.
  */
+#include <string.h>
+
 #include "metallb/keys.h"
 #include "operator/cli/checks/checks_impl.h"
 
@@ -29,6 +31,25 @@ static const char *find_obstacle(json_object *speaker)
 	    !has_setting(speaker, "ml-labels", "METALLB_ML_LABELS"))
 		return "enable memberlist";
 	return NULL;
+}
+
+/*
+ * Returns whether a change of the image has stalled: a speaker pod is not Ready, and a Ready pod
+ * has another image. A speaker that exits at once does not report its image.
+ */
+static bool has_stalled(const struct facts *f)
+{
+	const char *image, *ready = NULL, *unready = NULL;
+
+	json_for_each (f->results[FACT_PODS].value, pod) {
+		if (workload_classify(pod, &image) != WORKLOAD_METALLB_SPEAKER)
+			continue;
+		if (json_true_condition(pod, "Ready"))
+			ready = image;
+		else
+			unready = image;
+	}
+	return ready && unready && strcmp(ready, unready) != 0;
 }
 
 /* The permission review is that of review_speaker_only() in model/fetch.c. */
@@ -60,9 +81,14 @@ void check_speaker_only(struct checker *ck)
 		check_report_missing(ck, FACT_PODS);
 	if (ck->f->results[FACT_CONFIG_STATES].error)
 		check_report_missing(ck, FACT_CONFIG_STATES);
-	if (obstacle)
-		check_report(ck, replaced ? BAD : NOTE, NULL,
-			     "MetalLB's speakers cannot be replaced until you %s", obstacle);
+	if (obstacle && (replaced || has_stalled(ck->f)))
+		check_report(
+			ck, BAD,
+			"first restore MetalLB's image, because VIPs may be unreachable until then",
+			"MetalLB's speakers cannot be replaced until you %s", obstacle);
+	else if (obstacle)
+		check_report(ck, NOTE, NULL, "MetalLB's speakers cannot be replaced until you %s",
+			     obstacle);
 	else if (replaced)
 		check_replaced(ck, review);
 	else if (json_flag(review, "allowed"))

@@ -45,6 +45,9 @@ static void build_config(struct cluster *cl)
 /* Reports whether the speaker works, and is unready only on purpose. */
 static bool stops_rollout(const struct cluster *cl, json_object *pod)
 {
+	/* MetalLB's CRD prunes the errors, so assume that a speaker works if it runs. */
+	if (cl->settings.speaker_only)
+		return pod_runs_unready(pod);
 	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state) {
 		json_object *error = json_find(json_at(state, "status", "errors"), "kind",
 					       CONFIG_STATE_STOPS_ROLLOUT);

@@ -239,8 +239,8 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 	} else {
 		buf_add_str(why, "eligible speakers exist, but none reports announcing it");
 		fix_suggest(fix, cl->f->kubectl_flags,
-			    "kubectl -n %s logs -l component=speaker --prefix --tail=100",
-			    cl->f->ns);
+			    "kubectl -n %s logs -l '%s' --prefix --tail=100", cl->f->ns,
+			    facts_speaker_selector(cl->f));
 	}
 	return true;
 }
@@ -291,8 +291,8 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 		if (failure)
 			buf_printf(why, ": %s", failure);
 		else
-			fix_suggest(fix, cl->f->kubectl_flags,
-				    "kubectl -n %s get pods -l component=speaker", cl->f->ns);
+			fix_suggest(fix, cl->f->kubectl_flags, "kubectl -n %s get pods -l '%s'",
+				    cl->f->ns, facts_speaker_selector(cl->f));
 		return true;
 	}
 	if (facts_unread(cl->f) & FACT_BITS_CONFIG) {

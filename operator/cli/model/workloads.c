@@ -114,6 +114,14 @@ size_t facts_count_replaced_speakers(const struct facts *f)
 	return n;
 }
 
+const char *facts_speaker_selector(const struct facts *f)
+{
+	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
+
+	return speaker && !pod_is_speaker(speaker) ? "app.kubernetes.io/component=speaker"
+						   : "component=speaker";
+}
+
 const char *args_next(json_object *args, size_t *pos, const char **value)
 {
 	while (*pos < json_count(args)) {

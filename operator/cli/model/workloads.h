@@ -88,6 +88,8 @@ bool facts_have_metallb(const struct facts *f);
 bool facts_have_only_metallb(const struct facts *f);
 /* Returns the number of MetalLB's speaker pods that run our image. */
 size_t facts_count_replaced_speakers(const struct facts *f);
+/* Returns the label selector for the speaker pods, which differs in MetalLB's chart. */
+const char *facts_speaker_selector(const struct facts *f);
 
 /* Returns whether the object is a DaemonSet whose controller has found no node for it. */
 bool daemonset_selects_no_node(json_object *o);

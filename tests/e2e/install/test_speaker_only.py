@@ -226,6 +226,8 @@ def test_missing_role(site):
     for command in "status", "doctor":
         status, output = site.plugin(command)
         assert status == 1 and "metallb-c-speaker-only.yaml" in output, output
+    if UPSTREAM:  # The stand-in writes no status objects.
+        assert "NOT ANNOUNCED" not in site.plugin("status")[1]
     # The first speaker cannot see the new pod, whose node wins some of its VIPs.
     with site.traffic("new node"):
         add_speaker(site, new)
@@ -288,7 +290,8 @@ def test_unsupported_daemonset(site, case):
         site.cluster.kubectl("-n", SYSTEM, "patch", "daemonset", "speaker", "-p", json.dumps(patch))
         expect_exits(site, "speaker")
         assert in_log in log_of(site, wait_for_stall(site))
-    assert f"speakers cannot be replaced until you {in_doctor}" in site.plugin("doctor")[1]
+    status, output = site.plugin("doctor")
+    assert status == 1 and f"speakers cannot be replaced until you {in_doctor}" in output and "first restore MetalLB's image" in output, output
     assert site.plugin("status")[0] == 1
 
 

@@ -1028,10 +1028,19 @@ cases:
       pods: {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}}]}
     findings: []
   - id: speaker-only-needs-memberlist
-    facts:
+    facts: &no-memberlist
       <<: *metallb-0-16
       daemonsets: {items: [{<<: *daemonset-0-16, spec: {template: {spec: {containers: [{<<: *container-0-16, env: [*node-name, *ml-labels]}]}}}}]}
     findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
+  - id: speaker-only-has-stalled
+    facts:
+      <<: *no-memberlist
+      pods:
+        items:
+          - {metadata: {name: s1}, spec: {containers: *replaced}}
+          - {metadata: {name: s2}, spec: {containers: [{image: metallb/speaker}]}, status: {conditions: [{type: Ready, status: "True"}]}}
+    findings: ["bad speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
+    fix: first restore MetalLB's image, because VIPs may be unreachable until then
   - id: speaker-only-excludes-the-sidecar
     facts:
       <<: *metallb-0-16

@@ -507,6 +507,13 @@ cases:
       servicel2statuses: {items: []}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, defaultGateways: [198.51.100.1]}}}]}
     names: ["198.51.100.1 is the nodes' default gateway", "Fix: list the IP in spec.avoidAddresses, and recreate the Service"]
+  - id: not-reported-with-metallbs-chart
+    exit: 1
+    facts:
+      deployments: {items: [{metadata: {name: c, namespace: ns}, spec: {replicas: 1, template: {spec: {containers: [{image: metallb/controller}]}}}, status: {readyReplicas: 1}}]}
+      daemonsets: {items: [{<<: *speakers, spec: {template: {spec: {containers: [{image: metallb/speaker}]}}}}]}
+      servicel2statuses: {items: []}
+    names: ["Fix: kubectl -n ns logs -l app.kubernetes.io/component=speaker"]
   - id: not-reported
     exit: 1
     facts: {servicel2statuses: {items: []}}
