@@ -135,7 +135,7 @@ def act_as_controller(cluster, ns, prefix):
     meta = {"name": f"{prefix}memberlist", "namespace": ns, "ownerReferences": [owner]}
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "a key"}})
     wait_established(cluster, "crd", "--all")
-    bundle = base64.b64encode(cluster.pki.path("ca.crt").read_bytes()).decode()
+    bundle = base64.b64encode(cluster.get("ConfigMap", "kube-root-ca.crt", "default")["data"]["ca.crt"].encode()).decode()
     for name, path in (("crd/bgppeers.metallb.io", "/spec/conversion/webhook"),
                        ("validatingwebhookconfiguration/metallb-webhook-configuration", "/webhooks/0")):
         patch = [{"op": "add", "path": f"{path}/clientConfig/caBundle", "value": bundle}]
