@@ -53,7 +53,6 @@ struct speaker {
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct buf port_errors;                /* the port settings that have failed */
-	bool pods_forbidden;                   /* The API server denies the watch of the pods. */
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct restart_note_io *restart_note;
@@ -203,12 +202,11 @@ static void port_errors_update(struct speaker *s)
 	state_write(s);
 }
 
-/* A denied watch counts until a request succeeds, so an outage of the API server hides nothing. */
-static void pods_forbidden_update(struct speaker *s)
+static enum pod_watch pod_watch_state(const struct speaker *s)
 {
-	s->pods_forbidden = cache_watch_is_forbidden(s->watch, API_POD) ||
-			    (s->pods_forbidden && cache_watch_has_failed(s->watch, API_POD));
-	plan_set_pods_forbidden(s->plan, s->pods_forbidden, clock_now());
+	if (cache_watch_is_forbidden(s->watch, API_POD))
+		return POD_WATCH_FORBIDDEN;
+	return cache_watch_has_failed(s->watch, API_POD) ? POD_WATCH_FAILED : POD_WATCH_OK;
 }
 
 static void step_request(struct speaker *s);
@@ -332,7 +330,7 @@ static void nodes_detail_set(struct speaker *s)
 /* Applies the plan's changes and sends pending packets, logs and Events. */
 static void outputs_flush(struct speaker *s)
 {
-	pods_forbidden_update(s);
+	plan_set_pod_watch(s->plan, pod_watch_state(s), clock_now());
 	changes_apply(s);
 	engines_flush(s);
 	port_errors_update(s);

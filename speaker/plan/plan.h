@@ -90,12 +90,20 @@ void plan_set_flow_forwarding(struct plan *p, bool enabled);
 void plan_set_return_rules(struct plan *p, bool available);
 /* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
+
+enum pod_watch {
+	POD_WATCH_OK,
+	POD_WATCH_FORBIDDEN, /* The API server denies it, as MetalLB's RBAC rules do. */
+	POD_WATCH_FAILED,    /* any other error, such as an outage of the API server */
+};
+
 /*
- * Sets whether the API server denies the watch of the speaker pods, as MetalLB's RBAC rules do. The
- * speaker then works with the pods that it has listed, but does not become ready. A denial that
- * lasts is reported as PLAN_PODS_FORBIDDEN. Call after each plan_tick().
+ * Sets the state of the watch of the speaker pods. While the watch is forbidden, the speaker works
+ * with the pods that it has listed, but does not become ready. Only POD_WATCH_OK ends a denial,
+ * because another error says nothing about the permission. A denial that lasts is reported as
+ * PLAN_PODS_FORBIDDEN. Call after each plan_tick().
  */
-void plan_set_pods_forbidden(struct plan *p, bool forbidden, usec_t now);
+void plan_set_pod_watch(struct plan *p, enum pod_watch state, usec_t now);
 
 /*
  * Runs expired timers, applies configuration changes and reconciles a limited number of queued
@@ -156,7 +164,7 @@ struct plan_stats {
 	bool loaded;                 /* A configuration has been built. */
 	bool config_stale;           /* The configuration has errors. */
 	bool stops_rollout;          /* The speaker stays unready because of those errors. */
-	bool reports_pods_forbidden; /* See plan_set_pods_forbidden(). */
+	bool reports_pods_forbidden; /* See plan_set_pod_watch(). */
 };
 
 /* Returns the update counter and the status of the configuration. */

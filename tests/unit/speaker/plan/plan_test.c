@@ -228,15 +228,32 @@ static void test_denied_pod_watch_stops_the_rollout(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	plan_set_pods_forbidden(lab->plan, true, lab->now);
+	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 	run(lab, 60 * S);
-	plan_set_pods_forbidden(lab->plan, true, lab->now);
+	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 	assert_true(plan_stats(lab->plan).reports_pods_forbidden);
 	assert_false(plan_is_ready(lab->plan, lab->now));
-	plan_set_pods_forbidden(lab->plan, false, lab->now);
+	plan_set_pod_watch(lab->plan, POD_WATCH_OK, lab->now);
 	assert_false(plan_stats(lab->plan).reports_pods_forbidden);
 	assert_true(plan_is_ready(lab->plan, lab->now));
 	lab_free(lab);
+}
+
+static void test_outage_neither_starts_nor_ends_a_denial_of_the_pod_watch(void **ctx)
+{
+	(void)ctx;
+	for (int denied = 0; denied <= 1; denied++) {
+		struct lab *lab = lab_new();
+
+		plan_set_pod_watch(lab->plan, denied ? POD_WATCH_FORBIDDEN : POD_WATCH_OK,
+				   lab->now);
+		plan_set_pod_watch(lab->plan, POD_WATCH_FAILED, lab->now);
+		run(lab, 60 * S);
+		plan_set_pod_watch(lab->plan, POD_WATCH_FAILED, lab->now);
+		assert_int_equal(plan_stats(lab->plan).reports_pods_forbidden, denied);
+		assert_int_equal(plan_is_ready(lab->plan, lab->now), !denied);
+		lab_free(lab);
+	}
 }
 
 /* A restarted API server denies everything for a moment. */
@@ -246,11 +263,11 @@ static void test_short_denials_of_the_pod_watch_are_not_reported(void **ctx)
 
 	(void)ctx;
 	for (int restart = 0; restart < 3; restart++) {
-		plan_set_pods_forbidden(lab->plan, true, lab->now);
+		plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 		run(lab, 6 * S);
-		plan_set_pods_forbidden(lab->plan, true, lab->now);
+		plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 		assert_false(plan_stats(lab->plan).reports_pods_forbidden);
-		plan_set_pods_forbidden(lab->plan, false, lab->now);
+		plan_set_pod_watch(lab->plan, POD_WATCH_OK, lab->now);
 	}
 	lab_free(lab);
 }
@@ -1345,6 +1362,7 @@ int main(void)
 		cmocka_unit_test(test_peer_edited_into_a_duplicate_stops_the_rollout),
 		cmocka_unit_test(test_session_not_restored),
 		cmocka_unit_test(test_denied_pod_watch_stops_the_rollout),
+		cmocka_unit_test(test_outage_neither_starts_nor_ends_a_denial_of_the_pod_watch),
 		cmocka_unit_test(test_short_denials_of_the_pod_watch_are_not_reported),
 		cmocka_unit_test(test_session_of_frr_k8s_not_restored),
 		cmocka_unit_test(test_restart_note_is_dropped_when_ready),
