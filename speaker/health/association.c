@@ -17,10 +17,12 @@ static void drop(struct health *h, const char *reason)
 }
 
 /*
- * Reports whether this node reaches a third node over IP. A recipient that gets no IP packets
- * concludes from this flag that the fault is its own. Packets from the recipient itself do not
- * count: if this node can receive but not send, they would make the healthy recipient consider
- * itself isolated.
+ * Reports whether this node reaches a third node over IP, which sets HEARTBEAT_HAS_IP. A recipient
+ * that gets no IP packets concludes from that flag that the other nodes reach each other, and so
+ * that the fault is its own.
+ *
+ * IP packets from the recipient itself do not count. If this node could receive but not send, such
+ * packets would set the flag, and the healthy recipient would consider itself isolated.
  */
 static bool reaches_third_node(const struct health *h, const struct peer *recipient)
 {
@@ -101,8 +103,9 @@ static void transmit(struct health *h, struct peer *p, const struct heartbeat *m
 }
 
 /*
- * Returns the IP of a ring neighbor that this node reaches directly, or NULL. The neighbors take
- * turns, because any of them may be cut off from `target` too.
+ * Returns the IP of a ring neighbor that can relay a message to `target`, or NULL. Only neighbors
+ * that this node reaches directly qualify. Successive calls choose them round-robin, because any
+ * one neighbor may be unable to reach `target` too.
  */
 static const struct ip *relay_next(const struct health *h, struct peer *target)
 {
@@ -132,7 +135,11 @@ static void message_send(struct health *h, struct peer *p, struct heartbeat *m, 
 		fallback.link = &all_links;
 	else if (wanted && assoc->link.ifindex)
 		fallback.link = &assoc->link;
-	/* Every node polls a peer that is down, so the relays get only a few of these polls. */
+	/*
+	 * Every node polls a peer that is Down, and relaying all those requests would multiply the
+	 * traffic. So relay such a request only if `broadcast` is set too, which poll_send() does
+	 * for a small share of the requests.
+	 */
 	if (wanted && (broadcast || p->node.state != NODE_DOWN || !late_poll))
 		fallback.relay = relay_next(h, p);
 	transmit(h, p, m, fallback);
@@ -167,9 +174,10 @@ static void ack_send(struct health *h, struct peer *p)
 }
 
 /*
- * Continues the exchange after a message. Records are sent when the previous ones are acknowledged,
- * and repeated only by a timer. Repeating them for a duplicate acknowledgment would double the
- * traffic with every late reply (RFC 1123, section 4.2.3.1).
+ * Continues the exchange after a message from the peer. The next records are sent as soon as the
+ * peer has acknowledged the previous ones. Unacknowledged records are retransmitted only by a
+ * timer: retransmitting them for each duplicate acknowledgment would double the traffic with every
+ * late reply (RFC 1123, section 4.2.3.1).
  */
 static void message_answer(struct health *h, struct peer *p, const struct heartbeat *m, usec_t now)
 {
@@ -186,8 +194,9 @@ static void message_answer(struct health *h, struct peer *p, const struct heartb
 }
 
 /*
- * Replies to an unknown association over the path that the request took. The request may be a
- * replay, so the association stays unchanged.
+ * Replies to a message with an unknown association ID, over the path that the message took. The
+ * reply carries a challenge, which the peer must echo before its new association is accepted. Until
+ * then, the message may be a replay, so the stored association stays unchanged.
  */
 static void challenge_send(struct health *h, struct peer *p, const struct heartbeat *request,
 			   struct fallback path)
@@ -233,9 +242,10 @@ static void records_apply(struct health *h, struct peer *p, struct heartbeat *m,
 
 /*
  * Reports whether the silence before this message was long enough for the neighbor to have declared
- * this node down. The threshold is 2T/3, because the neighbor's own silence can have begun one
- * heartbeat interval earlier. A single lost heartbeat does not reach it, because a poll gets a
- * reply at T/2.
+ * this node down. The neighbor does so after a silence of T, the heartbeat timeout. Its count can
+ * have begun one heartbeat interval (T/3) before this node's, so the threshold here is 2T/3. A
+ * single lost heartbeat does not reach the threshold, because the poll that starts at T/2 gets a
+ * reply.
  */
 static bool follows_interruption(const struct health *h, const struct peer *p, usec_t now)
 {
@@ -245,9 +255,10 @@ static bool follows_interruption(const struct health *h, const struct peer *p, u
 }
 
 /*
- * Counts the peer's messages that bring none of its outstanding records. At most one counts per
- * POLL_INTERVAL, which is how often the peer retransmits. Any number of acknowledgments can arrive
- * between a lost message and its retransmission, and they must not make the transfer look stalled.
+ * Counts in assoc->stalled the consecutive messages of the peer that bring none of its outstanding
+ * records. At most one message counts per POLL_INTERVAL, which is how often the peer retransmits.
+ * Without that limit, a burst of acknowledgments between a lost message and its retransmission
+ * would make the transfer look stalled.
  */
 static void stall_track(const struct health *h, struct association *assoc, bool progress,
 			usec_t now)
@@ -274,24 +285,30 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	assoc->acked = acked;
 	assoc->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
 	/*
-	 * The peer does not hear this node. A peer that can send but not receive has failed, so
-	 * this message must not end its poll. Ignore the records and ask for a reply, which the
-	 * peer sends only if it can receive.
+	 * The peer reports that this node's messages do not reach it. Either this node cannot send,
+	 * or the peer cannot receive. In the second case the peer has failed, so this message must
+	 * not end the poll of that peer. Ignore the records and request a reply, which the peer
+	 * sends only if it can receive.
 	 */
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
-		/* Broadcast on all links, because the one that received this may not send. */
+		/*
+		 * Send the request over UDP and, if the peer is active, also as an Ethernet
+		 * broadcast on all links. The link on which this message arrived may be able to
+		 * receive but not to send, so a reply on that link alone could be lost too.
+		 */
 		association_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
 	/*
 	 * Decide whether the message proves that the peer hears this node. The absence of
-	 * HEARTBEAT_UNHEARD does not, because a stalled peer sets that flag late. An acknowledgment
-	 * of new records does.
+	 * HEARTBEAT_UNHEARD is no proof, because a stalled peer sets that flag late. An
+	 * acknowledgment of new records is proof.
 	 *
-	 * So does an acknowledgment of all records: when a neighbor becomes Suspect, this node
-	 * publishes a vote, which a peer that does not hear it cannot acknowledge. While
-	 * ring_changed is set, that vote may not be published yet.
+	 * An acknowledgment of all records is proof too, even if it repeats an earlier one. When a
+	 * neighbor becomes Suspect, this node publishes a vote, and a peer that does not hear this
+	 * node cannot acknowledge that new record. The exception is while ring_changed is set,
+	 * because the vote may not be published yet.
 	 */
 	if ((acked == h->head && !h->ring_changed) || acked > before.acked)
 		contact_acknowledged(h, now);
@@ -299,8 +316,8 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		interruption_note(h);
 	/*
 	 * A peer that was Down has returned, so a partition may have healed. If this node had no
-	 * majority, it has probably taken VIPs that still have an owner on the other side. Fetch
-	 * the claims of all peers before announcing anything.
+	 * majority, it has probably taken VIPs that still have an owner on the other side. Start a
+	 * resync, which fetches the claims of all peers before this node announces any VIP.
 	 */
 	if (p->node.state == NODE_DOWN && p->resync_requests == 0 &&
 	    health_quorum(h) != QUORUM_MAJORITY)
@@ -313,8 +330,8 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	stall_track(h, assoc, assoc->applied == m->head || assoc->applied > before.applied, now);
 	/*
 	 * Elections wait for the records of a peer that is Unknown or busy. If the transfer has
-	 * stalled for a whole timeout, stop treating the peer as either, or they would wait
-	 * forever.
+	 * stalled for a whole timeout, time out an Unknown peer, and stop counting the missing
+	 * records as a backlog. The elections would otherwise wait forever.
 	 */
 	bool stalled = assoc->stalled >= STALLED_MAX;
 
@@ -363,8 +380,8 @@ static void association_recv(struct health *h, struct peer *p, struct heartbeat 
 }
 
 /*
- * Forwards a datagram between two known peers. It must come straight from its sender, so it is
- * relayed at most once.
+ * Forwards a datagram between two known peers. The datagram's source IP must be that of the sender
+ * named in the message, so a datagram that has already been relayed is not relayed again.
  */
 static void relay(struct health *h, const struct heartbeat *m, const struct ip *source,
 		  const void *data, size_t len)
@@ -380,9 +397,11 @@ static void relay(struct health *h, const struct heartbeat *m, const struct ip *
 }
 
 /*
- * Reports whether a message can have come from the node that it names. A datagram must come from
- * that node or through a peer. A frame that starts a new association must come from a MAC address
- * that the node has published, unless those records may be outdated.
+ * Reports whether a message can have come from the sender that it names. A UDP datagram must come
+ * from the sender's IP, or from a peer that acts as a relay. An Ethernet frame that starts a new
+ * association must come from a MAC address that the sender has published. That test is skipped if
+ * the sender has published no links, or is not active, because its link records may then be
+ * outdated.
  */
 static bool source_matches(const struct health *h, const struct heartbeat *m,
 			   const struct health_source *from)
@@ -423,7 +442,10 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct he
 	struct peer *p =
 		for_us ? peer_get(h, m.from, &m.from_ip, now) : table_find(&h->peers, m.from);
 
-	/* A broadcast to another node still shows how to reach the sender without broadcasting. */
+	/*
+	 * Store the link and MAC address from which a frame came, even if the frame is a broadcast
+	 * for another node. Later frames to the sender can then be unicast.
+	 */
 	if (p && link &&
 	    (!p->association.link.ifindex ||
 	     (m.association == p->association.id && m.counter > p->association.counter)))

@@ -21,7 +21,11 @@ enum check_result {
 
 /* The first byte of a RECORD_CHECK. */
 enum target_flag {
-	/* Tells a new speaker that its node has not booted since it last carried traffic. */
+	/*
+	 * The checked node's speaker is restarting, and the node had no check fault before. The
+	 * next speaker learns from this flag that its node may still have connections, and so does
+	 * not treat the node as new (CHECK_NEW).
+	 */
 	TARGET_ADMITTED = 1,
 };
 
@@ -80,7 +84,8 @@ struct checks {
 
 	struct running_check own[CHECKS_FAMILIES];
 	struct evaluation evaluations[CHECKS_FAMILIES][KINDS];
-	bool admitted; /* This node may have connections, so it is no longer new. */
+	/* This node has attracted traffic and may have connections, so CHECK_NEW does not apply. */
+	bool admitted;
 	unsigned faults;
 
 	struct check_request *requests;
@@ -106,7 +111,10 @@ static const struct check_row *row_find(unsigned observations)
 	return row;
 }
 
-/* Returns the row that says whether the check has failed: the first match besides NotVerified. */
+/*
+ * Returns the row that decides whether the check has failed: the first matching row whose fault is
+ * not FAULT_NOT_VERIFIED.
+ */
 static const struct check_row *failure_row_find(unsigned observations)
 {
 	const struct check_row *row = check_rows;
@@ -116,7 +124,10 @@ static const struct check_row *failure_row_find(unsigned observations)
 	return row;
 }
 
-/* Returns the faults that a check gives a node, which can be both not verified and failed. */
+/*
+ * Returns the faults that a check gives a node. One check can cause both FAULT_NOT_VERIFIED and a
+ * data path or pod network fault.
+ */
 static unsigned faults_of(unsigned observations, size_t family)
 {
 	static const unsigned family_faults[CHECKS_FAMILIES] = {
@@ -277,8 +288,9 @@ static bool target_round(struct checks *c, struct target *t, const struct health
 }
 
 /*
- * Checks this node's successors in the ring, up to the second one that is active and passes. A node
- * whose predecessors are broken is thus also checked by working nodes.
+ * Checks this node's successors in the ring, up to the second successor that is active and passes
+ * its checks. Failing successors do not count toward the two, so a node whose direct predecessors
+ * are broken is still checked by working nodes.
  */
 static void targets_round(struct checks *c)
 {
@@ -307,7 +319,7 @@ static void targets_round(struct checks *c)
 
 /* ---- evaluating this node ---- */
 
-/* Reads a result. One from a later version is no result. */
+/* Reads a check result. An unknown value, from a later version, becomes RESULT_NONE. */
 static enum check_result result_read(struct rd *r)
 {
 	unsigned result = rd_u8(r);
@@ -397,8 +409,9 @@ static void history_add(struct evaluation *e, const struct observation *o, unsig
 	e->passed = o->passed ? e->passed + 1 : 0;
 	e->failed = o->missed && !o->few_pass ? e->failed + 1 : 0;
 	/*
-	 * A peer reports a miss only after CHECK_MISSES rounds. Until then, it may still report a
-	 * pass from before this node rebooted, so require more rounds than that.
+	 * A peer reports a miss only after CHECK_MISSES rounds. Until then, the peer may still
+	 * report a pass from before this node rebooted. So a pass counts only after more than
+	 * CHECK_MISSES consecutive rounds.
 	 */
 	e->has_passed |= e->passed > CHECK_MISSES;
 	e->proven |= e->passed >= steady;
@@ -410,7 +423,8 @@ static unsigned observation_if(bool holds, enum check_observation observation)
 }
 
 /*
- * Returns the observations of this round. The evaluation still holds those of the previous round.
+ * Returns the observations of this round. Reads the previous round's observations from the
+ * evaluation, so call it before storing the result there.
  */
 static unsigned observations_of(const struct checks *c, size_t family, enum check_kind kind,
 				const struct observation *o)
@@ -456,9 +470,10 @@ static void family_round(struct checks *c, size_t family)
 		suspected |= c->evaluations[family][k].failed > 0;
 	}
 	/*
-	 * Misses count against the node only while its own check of the canary passes. An
-	 * overloaded canary drops some connections, and could pass a single one by chance. So open
-	 * several while the peers report misses; all of them must succeed.
+	 * The peers' misses count against this node only while its own check of the canary passes;
+	 * otherwise the canary itself may be at fault. An overloaded canary drops some connections,
+	 * but could reply to a single connection by chance. So while the peers report misses, open
+	 * several connections, all of which must succeed.
 	 */
 	check_start(c, &c->own[family], own, suspected ? CHECK_OWN_CONNECTIONS : 1);
 }
@@ -469,8 +484,9 @@ static bool is_in_service(const struct checks *c)
 	if (health_self(c->health)->status.phase != PHASE_READY || c->faults & FAULT_NOT_VERIFIED)
 		return false;
 	/*
-	 * A new node gets no fault while too few other nodes pass (CHECK_FEW_PASS). In a minority,
-	 * that may only mean that their results have not arrived, so the node stays new.
+	 * A new node gets no fault while too few other nodes pass (CHECK_FEW_PASS). If this node
+	 * reaches only a minority, the other nodes may well pass, and their results may just not
+	 * have arrived. The absence of a fault then proves nothing, so the node stays new.
 	 */
 	return !is_enabled(c) || health_quorum(c->health) != QUORUM_MINORITY;
 }
@@ -498,10 +514,10 @@ void checks_configure(struct checks *c, const struct canary_config *cfg)
 		if (old->node_port == new->node_port && ip_eq(&old->pod_ip, &new->pod_ip))
 			continue;
 		/*
-		 * The canary's address has changed, and a slow or stopped service proxy has no
-		 * rules for the new one, although it still forwards other traffic. Clear the
-		 * history, so that the proxy check must pass again (CHECK_PROVEN) before it can
-		 * fail the node.
+		 * The canary's address has changed. A slow or stopped service proxy has no rules
+		 * for the new address, although it still forwards other traffic. Clear the history,
+		 * so that the proxy check must pass again (CHECK_PROVEN) before its failure gives
+		 * the node a fault.
 		 */
 		for (struct evaluation *e = c->evaluations[f]; e < c->evaluations[f] + KINDS; e++)
 			*e = (struct evaluation){.observations =
@@ -568,7 +584,10 @@ static bool own_checks_describe(const struct checks *c, struct buf *problems,
 			struct canary canary = canary_of(health_self(c->health), f);
 			const struct check_row *row = row_find(canary.observations[k]);
 
-			/* Each list names a kind of check once, in the first IP family. */
+			/*
+			 * Each list names a kind of check only once, for the first IP family that
+			 * belongs in that list.
+			 */
 			if (!canary.observations[k])
 				continue;
 			if (!row->reason)

@@ -48,7 +48,7 @@ void checks_round(struct checks *c);
  * need not be reported.
  */
 bool checks_next_request(struct checks *c, struct check_request *out);
-/* Records a complete reply from a canary that has named `node`, which is untrusted. */
+/* Records a complete reply. `node` is the node name in the canary's reply, and is untrusted. */
 void checks_replied(struct checks *c, const struct check_request *request, const char *node);
 
 /* Returns this node's FAULTS_CHECKS bits, as of the last round. */
@@ -81,7 +81,10 @@ enum check_observation {
 	CHECK_PROVEN = 128,
 	CHECK_FAILED = 256,
 	CHECK_REPLYING = 512,
-	/* Counts toward the other nodes' CHECK_FEW_PASS. Unchanged while too few peers report. */
+	/*
+	 * Set when a peer gets replies. The bit stays set until enough peers report misses, or
+	 * until CHECK_TRANSLATED holds. Other nodes count this bit to derive CHECK_FEW_PASS.
+	 */
 	CHECK_PASSES = 1024,
 	/* The check has caused a failure, and has not passed for the timeout since. */
 	CHECK_UNRECOVERED = 2048,
@@ -93,12 +96,13 @@ struct check_row {
 	unsigned guard;     /* enum check_observation bits, all of which must hold */
 	unsigned fault;     /* enum node_fault bits, for both IP families */
 	const char *reason; /* NULL if the check is passing */
-	bool inapplicable;  /* The cluster's design rules the check out, which is no defect. */
+	bool inapplicable;  /* The check cannot work in this cluster, which is not a fault. */
 };
 
 /*
- * The first matching row decides. After a row with FAULT_NOT_VERIFIED, the first matching row
- * without it can add a fault. The last row has no guard.
+ * The first matching row decides. If that row has FAULT_NOT_VERIFIED, the first matching row
+ * without FAULT_NOT_VERIFIED can add a second fault. The last row has no guard, so it always
+ * matches.
  */
 extern const struct check_row check_rows[];
 

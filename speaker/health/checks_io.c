@@ -115,7 +115,7 @@ static void connection_open(struct checks_io *io, const struct check_request *re
 	int fd = socket_open(ss.ss_family);
 
 	if (fd < 0) {
-		/* A kernel without IPv6 is no error, and the node's status shows the effect. */
+		/* Do not log that the kernel lacks IPv6; the node's status shows the effect. */
 		if (fd != -EAFNOSUPPORT)
 			log_limited(LOG_WARN, "failed to open socket for a health check", "error",
 				    strerror(-fd), NULL);

@@ -54,8 +54,9 @@ static bool lacks_speaker(const struct peer *p)
 }
 
 /*
- * Maintains node.longest_pause when a peer becomes active or inactive. A peer that goes Down and
- * returns with the same association has not restarted, so it was only paused or unreachable.
+ * Maintains node.longest_pause when a peer becomes active or inactive. A speaker gets a new
+ * association ID when it restarts. So a peer that goes Down and returns with the same ID was only
+ * paused or unreachable.
  */
 static void pause_track(const struct health *h, struct peer *p, usec_t now)
 {
@@ -160,9 +161,10 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
  * Returns when a peer's time in NODE_RESTARTING ends, which is normally after restart_grace.
  *
  * If the peer's speaker vanished without announcing a restart, the node's pods and proxy rules may
- * be gone too. The time then ends after a silence of crash_grace; each heartbeat of a new speaker
- * on that node ends the silence. The shorter limit does not apply during a resync with the peer,
- * because such heartbeats may be waiting in this node's socket.
+ * be gone too. The state then ends as soon as no heartbeat has arrived for crash_grace; each
+ * heartbeat of a new speaker on that node restarts the count. The shorter limit does not apply
+ * during a resync with the peer, because such heartbeats may be waiting unread in this node's
+ * socket.
  */
 static usec_t grace_end(const struct health *h, const struct peer *p)
 {
@@ -208,7 +210,7 @@ static usec_t background_interval(const struct health *h, const struct peer *p, 
 
 static bool needs_background_poll(const struct health *h, const struct peer *p)
 {
-	/* A peer sends no message when its backlog ends, so ask until it is idle. */
+	/* A peer sends no message when its backlog ends, so poll it until it clears `busy`. */
 	if (node_is_active(p->node.state))
 		return p->node.busy;
 	return p->node.state != NODE_GOSSIP_ONLY || p->node.gossip != GOSSIP_ALIVE ||
@@ -230,8 +232,8 @@ static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 }
 
 /*
- * Sets the running polls back to their start. This node was cut off, so their requests may never
- * have reached the peers, and must not count toward a timeout.
+ * Sets the running polls back to a silence of T/2. This node was cut off, so the requests that it
+ * has sent may never have reached the peers, and must not count toward a timeout.
  */
 static void polls_restart(struct health *h)
 {
@@ -256,7 +258,10 @@ void contact_acknowledged(struct health *h, usec_t now)
 	h->unheard = false;
 }
 
-/* Records a packet from a peer that has not reported this node as unheard. */
+/*
+ * Handles a packet from a peer, other than a heartbeat with HEARTBEAT_UNHEARD. If this node was cut
+ * off, the packet ends that state, restarts the running polls and starts a resync.
+ */
 static void contact_confirm(struct health *h, usec_t now)
 {
 	if (h->cut_off) {
@@ -297,7 +302,10 @@ void peer_verify(struct health *h, struct peer *p, bool confirmed)
 	usec_t suspect = SUSPECT_AFTER(h->cfg.timeout);
 	bool expired = p->poll.silence >= h->cfg.timeout;
 
-	/* A poll that has timed out is repeated from Suspect, which leaves it three requests. */
+	/*
+	 * Set the poll back to 3T/4 if it has already timed out, or forward to 3T/4 if other nodes
+	 * have confirmed the silence. The peer then gets three requests before the timeout.
+	 */
 	if (expired || (confirmed && p->poll.silence < suspect))
 		p->poll = (struct poll){.silence = suspect};
 	if (p->poll.sent == 0)
@@ -325,9 +333,9 @@ static void poll_send(struct health *h, struct peer *p, usec_t now)
 	bool expired = poll->silence >= h->cfg.timeout;
 	bool late = poll->silence > POLL_AFTER(h->cfg.timeout);
 	/*
-	 * Escalate to broadcasts and indirect pings when the reply is late. Once the peer is
-	 * reported down, every node polls it, so only its ring neighbors escalate, to limit the
-	 * traffic.
+	 * Escalate to broadcasts and indirect pings when the reply is late. Once any node has
+	 * published a vote on the peer, every node polls that peer. To limit the traffic, only the
+	 * peer's ring neighbors escalate from then on.
 	 */
 	bool escalate = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
@@ -417,8 +425,8 @@ static bool poll_is_overdue(const struct health *h, const struct poll *poll)
 
 /*
  * Sends a heartbeat and an ICMP echo request to the neighbors whose replies are not late, at most
- * once per POLL_INTERVAL. Any reply shows that this node's own link works. The echo request gets
- * one from the neighbor's kernel even while the neighbor's speaker is stalled.
+ * once per POLL_INTERVAL. Any reply shows that this node's own link works. A neighbor's kernel
+ * replies to the echo request even while the neighbor's speaker is stalled.
  */
 static void contact_solicit(struct health *h, usec_t now)
 {
@@ -457,8 +465,9 @@ static void contact_check(struct health *h, struct peer *p, usec_t now)
 	bool silent = now - h->heard_at > POLL_AFTER(timeout) + POLL_INTERVAL(timeout);
 
 	/*
-	 * An acknowledgment restarts the count. If it has the same timestamp as the last request,
-	 * it may have arrived before that request was sent, so that request still counts.
+	 * An acknowledgment from any peer restarts the count of requests. If the acknowledgment has
+	 * the same timestamp as the last request, it may have arrived before that request was sent,
+	 * so that request still counts.
 	 */
 	if (h->acked_at > poll->sent_at)
 		poll->without_contact = 0;
@@ -495,7 +504,11 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	resync_peer_polled(h, p, now);
 	if (poll->silence >= timeout && may_be_resolving(h, p)) {
 		*poll = (struct poll){.silence = POLL_AFTER(timeout) + step};
-		p->gossip_acks = GOSSIP_ACKS_MIN - 1; /* The new poll needs an ack of its own. */
+		/*
+		 * Leave the count one short, so that only a new gossip ack can make the peer
+		 * GossipOnly.
+		 */
+		p->gossip_acks = GOSSIP_ACKS_MIN - 1;
 	}
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
 		/*

@@ -22,7 +22,7 @@
 /* memory for one peer's records, in bytes; enough for the claims of about 50,000 VIPs */
 #define HEALTH_PEER_QUOTA ((size_t)8 << 20)
 
-/* The next two enums are part of the wire format. A peer may send values that they lack. */
+/* The next two enums are part of the wire format. A later version may send other values. */
 enum node_phase {
 	PHASE_NOT_READY = 0,
 	PHASE_READY = 1,
@@ -62,7 +62,10 @@ struct health_node {
 	struct node_status status;
 	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */
 	bool verified;  /* The node had none of FAULTS_CHECKS when its speaker was last ready. */
-	/* As of its last message, the peer had a backlog of elections or records on their way. */
+	/*
+	 * As of its last message, the peer had a backlog of elections, or had records that this
+	 * node had not received yet. More claims may therefore follow.
+	 */
 	bool busy;
 	enum gossip_state gossip;
 	usec_t left_at;   /* when `gossip` last became GOSSIP_LEFT, or 0 */
@@ -72,8 +75,8 @@ struct health_node {
 	/*
 	 * The longest time for which the node was unreachable and Down before its speaker returned
 	 * without a restart, or 0. Counts only pauses that dropped connections: the node claimed
-	 * VIPs and did not forward flows. For a ring neighbor, it expires PAUSE_TTL after the last
-	 * pause.
+	 * VIPs and did not forward flows. For a ring neighbor, the value is cleared PAUSE_TTL after
+	 * the last pause.
 	 */
 	usec_t longest_pause;
 };
@@ -107,8 +110,8 @@ struct health_config {
 	const struct random_source *random;
 	struct health_observer observer;
 	/*
-	 * How long such a peer may also be silent if its last ready speaker did not announce the
-	 * restart. 0 sets no such limit.
+	 * How long a peer in NODE_RESTARTING may send no heartbeat, if its last ready speaker did
+	 * not announce the restart. 0 leaves restart_grace as the only limit.
 	 */
 	usec_t crash_grace;
 };
@@ -182,8 +185,9 @@ void health_link_returned(struct health *h, usec_t now);
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
 /*
- * Sets whether this node's own link is down or muted. If it is, a peer that returns was probably
- * never away, so its absence does not count toward health_node.longest_pause.
+ * Sets whether this node's own link is down or muted. While it is, a peer that returns was probably
+ * running all along, and only this node was unreachable. The peer's absence then does not count
+ * toward health_node.longest_pause.
  */
 void health_set_link_failed(struct health *h, bool failed);
 /*
@@ -193,9 +197,9 @@ void health_set_link_failed(struct health *h, bool failed);
 void health_set_busy(struct health *h, bool busy);
 /*
  * Starts a resync: an exchange with every peer, in which the peer acknowledges the records that
- * this node has published so far, and this node receives all of the peer's. A peer is skipped if
- * the requests of a whole timeout bring no progress. The engine also starts a resync by itself
- * whenever the peers may have declared this node down.
+ * this node has published so far, and this node receives all of the peer's records. The resync
+ * stops waiting for a peer after a timeout's worth of requests without progress. The engine also
+ * starts a resync by itself whenever the peers may have declared this node down.
  */
 void health_resync(struct health *h);
 /* Publishes a record, or deletes it if `len` is 0. Key and value total at most RECORD_MAX bytes. */
@@ -255,10 +259,10 @@ const struct health_node *health_find(const struct health *h, const char *name);
 const struct health_node *health_next_peer(const struct health *h, size_t *pos);
 
 /*
- * Reports whether messages from this node name and IP are accepted. The key alone is not enough:
- * the sender must be a peer with this IP, pass the function given to health_set_admission(), or be
- * a member that an active peer lists among its ring neighbors. The latter covers a member list that
- * is outdated on this node.
+ * Reports whether messages from this node name and IP are accepted. Knowing the encryption key is
+ * not enough. The sender must also be a known peer with this IP, pass the function given to
+ * health_set_admission(), or be listed by an active peer among its ring neighbors. The last case
+ * admits a new node while this node's member list is outdated.
  */
 bool health_admits(const struct health *h, const char *name, const struct ip *addr);
 
@@ -296,13 +300,14 @@ bool health_is_isolated(const struct health *h);
  */
 bool health_is_split_pair(const struct health *h);
 /*
- * Reports whether all peers have stopped replying on every path. Becomes true no later than the
- * first of them is declared Down.
+ * Reports whether all peers have stopped replying on every path. Becomes true before or when the
+ * first peer is declared Down, so that this node can mute its links before it takes a VIP.
  */
 bool health_is_cut_off(const struct health *h);
 /*
- * Reports, once, that contact with a neighbor has resumed after a silence in which the neighbor may
- * have declared this node down, or that this node has been paused for that long.
+ * Reports whether a neighbor may have declared this node down since the previous call: contact with
+ * the neighbor has resumed after a long silence, or this process has been paused for that long.
+ * Clears the flag.
  */
 bool health_take_interruption(struct health *h);
 /*

@@ -27,7 +27,7 @@
 struct health_io {
 	struct ev_loop *loop;
 	struct health_io_config cfg;
-	uint64_t cookie; /* of the echo requests */
+	uint64_t cookie; /* sent in each echo request, and expected in each reply */
 	uint16_t port;
 	ev_io udp, ethernet, icmp; /* inactive while closed */
 	ev_timer timer;

@@ -96,7 +96,10 @@ static void condition_set(struct link_condition *c, bool holds, usec_t now)
 	c->holds = holds;
 }
 
-/* Reports whether the condition has changed within `period`. If so, sets m->due to its end. */
+/*
+ * Reports whether the condition has changed within the last `period`. If so, lowers m->due to the
+ * end of that period.
+ */
 static bool is_recent(struct link_monitor *m, const struct link_condition *c, usec_t period,
 		      usec_t now)
 {
@@ -107,7 +110,10 @@ static bool is_recent(struct link_monitor *m, const struct link_condition *c, us
 	return now < end;
 }
 
-/* Notes that the link or subnet `key` exists. */
+/*
+ * Stores whether the condition `key` holds, and marks it as seen, so that link_monitor_publish()
+ * does not withdraw the link or subnet as missing.
+ */
 static const struct link_condition *observe(struct link_monitor *m, const char *key, bool holds,
 					    usec_t now)
 {
@@ -132,7 +138,10 @@ static void subnets_publish(struct link_monitor *m, const struct link_info *link
 			continue;
 		snprintf(key, sizeof(key), "%s %s", link->name, prefix_format(&subnet, text));
 		wr_u8(&w, subnet.len);
-		/* IPv6 addresses are left out because temporary ones change often. */
+		/*
+		 * For IPv6, publish the prefix instead of the node's IP, because temporary
+		 * addresses change often.
+		 */
 		wire_put_ip(&w, ip.family == IP_V4 ? &ip : &subnet.ip);
 		health_publish(m->health, RECORD_SUBNET, key, value, wr_len(&w));
 		observe(m, key, true, now);
@@ -155,9 +164,9 @@ static unsigned flags_of(struct link_monitor *m, const struct link_info *link, u
 }
 
 /*
- * Returns LINK_NO_NDP if the link has had no usable link-local address for twice LINK_SETTLE. The
- * wait is that long because the kernel repeats duplicate address detection after a short
- * interruption, which alone can take LINK_SETTLE.
+ * Returns LINK_NO_NDP if the link has had no usable link-local address for twice LINK_SETTLE. After
+ * a short interruption, the kernel repeats duplicate address detection, which alone can take
+ * LINK_SETTLE. A shorter wait would let such an interruption move the IPv6 VIPs.
  */
 static unsigned ndp_flag_of(struct link_monitor *m, const struct link_info *link, usec_t now)
 {
@@ -184,8 +193,8 @@ static bool is_used_by_neighbor(const struct health *h, const char *link)
  * addresses take that long to return after their link was set down and up.
  *
  * A deleted link is published as down for as long as a ring neighbor has a subnet on a link with
- * the same name. Without that record, link_state_for_vip() would judge this node by its other
- * links, and the node would keep the VIPs of the deleted link.
+ * the same name. Without that record, link_state_for_vip() would evaluate this node's other links
+ * instead, and the node would keep the VIPs of the deleted link.
  */
 static void missing_publish(struct link_monitor *m, const char *key, struct link_condition *c,
 			    usec_t now)
@@ -354,7 +363,11 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
 	const struct health_node *reference = health_self(h);
 	bool on_link_elsewhere = false;
 
-	/* Carrier loss can remove a link's IPs, so identify the link from other nodes' subnets. */
+	/*
+	 * A carrier loss can remove a link's IPs, so `node` may no longer publish the VIP's subnet.
+	 * Look up the name of the link that has this subnet on this node or on the next peers in
+	 * the ring, and use the link with the same name on `node`.
+	 */
 	for (size_t pos = 0; state == VIP_LINK_MISSING && reference && pos <= HEALTH_NEIGHBORS;
 	     reference = health_next_peer(h, &pos)) {
 		state = best_in_subnet(node, reference, vip, allowed, name);

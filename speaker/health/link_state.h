@@ -30,9 +30,9 @@ struct link_condition {
 };
 
 /*
- * Publishes this node's links. A loss is published only after SUSPECT_AFTER, so a short
- * interruption of any link moves nothing. Set `health` and `links` (both borrowed), zero the rest,
- * and release with link_monitor_fini().
+ * Publishes this node's links. The loss of a link is published only after SUSPECT_AFTER, so a
+ * shorter interruption moves no VIP. Set `health` and `links` (both borrowed), zero the rest, and
+ * release with link_monitor_fini().
  */
 struct link_monitor {
 	struct health *health;

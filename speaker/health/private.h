@@ -42,10 +42,17 @@ struct association {
 	struct link_peer link;
 	bool wants_fallback;
 	size_t relay; /* position in health.watched of the next relay */
-	/* consecutive messages that did not arrive directly over UDP, and not over IP at all */
+	/*
+	 * Consecutive messages of the peer that came only over a fallback path. udp_missed counts
+	 * relayed datagrams and Ethernet frames; ip_missed counts only the frames.
+	 */
 	unsigned udp_missed, ip_missed;
-	unsigned stalled;       /* consecutive retransmissions of the peer that have not arrived */
-	usec_t stall_counts_at; /* when the next one is due */
+	/*
+	 * Consecutive POLL_INTERVALs in which the peer's messages brought none of its outstanding
+	 * records; see stall_track().
+	 */
+	unsigned stalled;
+	usec_t stall_counts_at; /* the earliest time at which `stalled` can increase again */
 };
 
 /* A series of requests that ends with a reply or a timeout. */
@@ -56,7 +63,7 @@ struct poll {
 	 * the clock, so that a stall of this process does not count against the peer.
 	 */
 	usec_t silence;
-	usec_t sent_at;           /* of the last request */
+	usec_t sent_at;           /* when the last request was sent */
 	unsigned without_contact; /* late requests since health.acked_at */
 	bool kernel_replied, ping_pending;
 };
@@ -80,12 +87,13 @@ struct peer {
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
 	/*
-	 * The association of the peer's last ready speaker. It is 0 if no speaker has been ready,
-	 * or if the last one announced its restart or shutdown. So a silent peer with a nonzero
-	 * value has vanished without notice.
+	 * The association ID of the peer's last ready speaker. It is 0 if no speaker has been
+	 * ready, or if the last ready speaker announced its restart or shutdown. So if a silent
+	 * peer has a nonzero value, its speaker has vanished without notice.
 	 */
 	uint64_t ready_association;
-	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
+	/* when the first request after the peer's last heartbeat was sent, or 0 */
+	usec_t unanswered_since;
 	/*
 	 * If the peer is Down and may be paused: its last association, and the time of its last
 	 * reply.
@@ -97,8 +105,8 @@ struct peer {
 	unsigned resync_requests;
 	/*
 	 * The earliest time at which another request counts against resync_requests. A peer that
-	 * replies gets a new request after each round trip, which would otherwise use them up
-	 * within milliseconds.
+	 * replies gets a new request after each round trip, so without this limit, resync_requests
+	 * would reach 0 within milliseconds.
 	 */
 	usec_t resync_counts_at;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
@@ -136,9 +144,9 @@ struct health {
 	 */
 	bool peer_has_ip, isolated;
 	usec_t heard_at;     /* when any peer last replied */
-	usec_t acked_at;     /* when a reply last showed that this node is heard too */
+	usec_t acked_at;     /* when a reply last proved that a peer receives this node's packets */
 	usec_t resolved_at;  /* See health_link_returned(). */
-	usec_t solicited_at; /* when the neighbors were last asked to confirm the contact */
+	usec_t solicited_at; /* when contact_solicit() last requested replies from the neighbors */
 	/* See health_is_cut_off() and health_is_unheard(). */
 	bool cut_off, unheard;
 	bool interrupted; /* See health_take_interruption(). */
@@ -231,8 +239,8 @@ void association_send(struct health *h, struct peer *p, unsigned flags, bool bro
 /* resync.c */
 
 /*
- * Starts or restarts a resync. Peers that are Down take part only if `doubt_down` is set, because
- * this node may have been the one that was unreachable.
+ * Starts or restarts a resync. Peers that are Down take part only if `doubt_down` is set. Set it if
+ * this node may have been unreachable itself, because those peers may then be alive.
  */
 void resync_begin(struct health *h, bool doubt_down);
 /*
@@ -272,8 +280,8 @@ void records_set_visible(struct health *h, struct peer *p, bool visible);
 uint64_t records_write(const struct health *h, uint64_t base, struct wr *w);
 
 /*
- * Frees the markers of this node's deleted records if too many have accumulated. Peers then fetch
- * all records again.
+ * Frees the tombstones of this node's deleted records if too many have accumulated. Peers then
+ * fetch all records again.
  */
 void records_compact(struct health *h);
 

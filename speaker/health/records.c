@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Stores each node's records. This node's own records also form a log in the order of their last
- * change, from which each peer receives what it has not acknowledged.
+ * Stores each node's records. This node's own records also form a log, in the order of their last
+ * change. Each peer is sent the part of the log that it has not acknowledged.
  */
 #include <assert.h>
 
@@ -252,8 +252,9 @@ uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
 
 /*
  * Frees the markers of deleted records (tombstones) once TOMBSTONES_MAX have accumulated. A peer
- * that has not received a tombstone would keep that record forever. So this starts a new
- * association, which makes the peers fetch all records again and drop the rest.
+ * that has not received a tombstone would keep the deleted record forever. So this function starts
+ * a new association, which makes each peer fetch all records again and delete the records that it
+ * does not receive.
  */
 void records_compact(struct health *h)
 {

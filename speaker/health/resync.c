@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Catches up with all peers after a time in which they may have taken this node's VIPs.
+ * Exchanges records with all peers after an interruption in which they may have taken this node's
+ * VIPs.
  *
  * The resync waits for each peer until this node has all of the peer's records, and the peer has
- * acknowledged this node's. It gives up on a peer after RESYNC_REQUESTS requests without progress.
- * It counts requests instead of time, so a stall of this process makes the resync longer, but
- * cannot end it before the peers' claims have been read.
+ * acknowledged this node's records. It gives up on a peer after RESYNC_REQUESTS requests without
+ * progress. It counts requests instead of time, so a stall of this process makes the resync longer,
+ * but cannot end the resync before the peers' claims have been read.
  */
 #include "speaker/health/private.h"
 

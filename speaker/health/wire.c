@@ -182,7 +182,8 @@ static bool take_record(struct rd r, struct wire_record *out)
 	if (!next_tlv(&r, &out->type, &key) || out->type == 0)
 		return false;
 	if (out->type >= RECORD_TYPE_END)
-		key = rd_init("", 0); /* It need not be text. */
+		/* The key of an unknown record type need not be text, so ignore the key. */
+		key = rd_init("", 0);
 	if (!wire_take_string(key, out->key, sizeof(out->key)))
 		return false;
 	size_t value_max = RECORD_MAX - rd_left(&key);

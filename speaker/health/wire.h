@@ -75,8 +75,9 @@ size_t heartbeat_capacity(const struct heartbeat *m);
 /* Appends a record TLV. Returns false and writes nothing if the record does not fit. */
 bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd value);
 /*
- * Reads the next record of a decoded message. Returns false at the end. A later version's record
- * has an empty key if its type is unknown, and is truncated to RECORD_MAX.
+ * Reads the next record of a decoded message. Returns false at the end. To tolerate later versions,
+ * a record of an unknown type gets an empty key, and a value is truncated so that key and value fit
+ * into RECORD_MAX.
  */
 bool heartbeat_next_record(struct rd *records, struct wire_record *out);
 
@@ -102,7 +103,7 @@ bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m);
 void wire_put_ip(struct wr *w, const struct ip *ip);
 /*
  * Reads an IP address of `family`. The result's family is IP_NONE if too few bytes remain or all
- * are zero, which is how a sender omits an address that further fields follow.
+ * bytes are zero. A sender writes zeros to omit an address when further fields follow.
  */
 struct ip wire_read_ip(struct rd *r, enum ip_family family);
 /* Copies the rest of `r` as a string. Returns false if the string is too long or contains NUL. */
