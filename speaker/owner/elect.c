@@ -61,7 +61,7 @@ struct choice elect(const struct election *e, const char *owner)
 		return (struct choice){NULL, MOVE_NO_CANDIDATE};
 	/*
 	 * Follow the owner of the related VIP only if this VIP has to move anyway. A move just to
-	 * bring the two together would drop connections.
+	 * bring the two VIPs onto one node would drop connections.
 	 */
 	if (choice.reason == MOVE_NONE || !e->follow)
 		return choice;

@@ -15,7 +15,10 @@
 /* How badly a node would serve one VIP, from best to worst. The values are on the wire. */
 enum impairment {
 	IMPAIRED_NOT = 0, /* The node is known to deliver traffic. */
-	/* Nothing is known either way. The node keeps its VIPs, but healthy nodes are preferred. */
+	/*
+	 * The node is known neither to deliver traffic nor to fail. It keeps its VIPs, but healthy
+	 * nodes are preferred as new owners.
+	 */
 	IMPAIRED_AT_RISK = 1,
 	IMPAIRED_FORWARDING = 2, /* Health checks show that the node does not deliver traffic. */
 	IMPAIRED_DOWN =

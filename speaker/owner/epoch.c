@@ -3,19 +3,24 @@
  * When two nodes claim a VIP, the claim with the higher epoch wins.
  *
  * Nodes that see each other's claims adopt the owner's epoch, and a node that takes over adds 1.
- * Nodes that are cut off from each other cannot do that. Each of them instead adds or subtracts the
- * weight of its evidence that the clients are on its side, so that the node that has served them
- * keeps the VIP afterward. docs/design/failover.md has the resulting order.
+ * Nodes on different sides of a partition do not see each other's claims. Each owner instead adds a
+ * weight to its epoch: positive for evidence that the clients are on its side, and negative for
+ * evidence that they are not. When the partition heals, the node that has served the clients thus
+ * keeps the VIP. docs/design/failover.md lists the weights.
  */
 #include "metallb/strs.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
-/* Weights are multiples of this unit, so that they outweigh the handovers on the other side. */
+/*
+ * Weights are multiples of this unit. Each handover on the other side of a partition adds only 1 to
+ * the epoch, so the handovers do not outweigh the evidence.
+ */
 #define UNIT (1 << 14)
 
 /*
- * The weight of a takeover from an unreachable owner, by the share of nodes that this one reaches.
+ * The weight of a takeover from an unreachable owner, by the share of all nodes that this node
+ * reaches.
  */
 static const int takeover_weights[] = {
 	[QUORUM_MINORITY] = -4 * UNIT,
@@ -24,7 +29,8 @@ static const int takeover_weights[] = {
 };
 
 enum {
-	WEIGHT_CONFIRMED = 8 * UNIT,  /* The API server has accepted a takeover by a half. */
+	/* A node that took over with exactly half of the nodes has written to the API server. */
+	WEIGHT_CONFIRMED = 8 * UNIT,
 	WEIGHT_RECEIVING = 2 * UNIT,  /* An owner has lost all peers, but its links work. */
 	WEIGHT_UNPLUGGED = -8 * UNIT, /* An owner's link to the VIP's network is down. */
 };
@@ -47,9 +53,10 @@ void epoch_take(const struct owner_update *u)
 		return;
 	}
 	/*
-	 * The last owner is alive, but its claim is gone. It may have handed the VIP to another
-	 * node, whose claim has not arrived here yet. Leave the epoch unchanged, so that this
-	 * successor, which has added 1 and already serves the clients, wins.
+	 * The last owner is alive, but has withdrawn its claim. It may have handed the VIP to a
+	 * successor whose claim has not arrived here yet. That successor has added 1 to the epoch
+	 * and already serves the clients. Leave this node's epoch unchanged, so that the
+	 * successor's claim wins.
 	 */
 	if (str_eq(u->choice.node, u->in->self) && v->owner &&
 	    fitness_of(u, v->owner).presence == PRESENCE_ACTIVE)
@@ -58,7 +65,10 @@ void epoch_take(const struct owner_update *u)
 	v->provisional = u->in->quorum == QUORUM_HALF;
 }
 
-/* Returns the weight of the current state of an owner's links, if it sees no other claim. */
+/*
+ * Returns the weight for the current state of this node's links. It is 0 unless this node is the
+ * owner and no peer claims the VIP.
+ */
 static int link_weight(const struct owner_update *u)
 {
 	if (u->v->state != VIP_OWNER || u->v->n_claims > 0 || u->in->hash_only)
@@ -84,9 +94,9 @@ void epoch_revise(const struct owner_update *u)
 		epoch_add(v, WEIGHT_CONFIRMED);
 	}
 	/*
-	 * Add the weight once, when the links enter a state, and keep it when they leave that
-	 * state. It must still count when the links have recovered and the two owners compare their
-	 * epochs.
+	 * Add the weight once, when the links enter a state, and do not subtract it when they leave
+	 * that state. The two owners compare their epochs only after the links have recovered, and
+	 * the weight must still count then.
 	 */
 	if (weight != v->link_weight)
 		epoch_add(v, weight);

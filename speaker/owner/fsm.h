@@ -37,8 +37,8 @@ enum vip_situation {
 enum vip_guard {
 	GUARD_NO_CANDIDATE = 1 << 0,      /* The election chose no node. */
 	GUARD_CHOSEN = 1 << 1,            /* The election chose this node. */
-	GUARD_CHOSEN_SILENT = 1 << 2,     /* It chose a peer whose claims do not arrive. */
-	GUARD_CHOSEN_RESTARTING = 1 << 3, /* It chose the owner, whose speaker is restarting. */
+	GUARD_CHOSEN_SILENT = 1 << 2,     /* The chosen peer's claims do not arrive here. */
+	GUARD_CHOSEN_RESTARTING = 1 << 3, /* The chosen owner's speaker is restarting. */
 	GUARD_MAY_MOVE = 1 << 4,          /* The backoff does not delay the move. */
 	GUARD_CURRENT = 1 << 5,           /* This node's candidates are not known to be outdated. */
 	GUARD_STARTING = 1 << 6,          /* No owner is known; the speaker or VIP is new. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Derives the election's choice and the guards that the table in fsm.c tests. A guard that depends
- * on the clock is computed as the time at which it begins or ends, which also yields the deadline.
+ * on the clock is computed as the time at which it begins or ends. If that time is still ahead, it
+ * becomes the deadline for the VIP's next update.
  */
 #include <sys/param.h>
 
@@ -12,12 +13,14 @@
 /* ---- choosing a node ---- */
 
 /*
- * Returns when `node` preempts this owner, or USEC_NEVER. `node` is the winner of an election that
- * ignores the current owner, so it would have the VIP if both nodes had started together.
+ * Returns when `node` preempts this node as the owner, or USEC_NEVER. `node` is the winner of an
+ * election that ignores the current owner, so `node` would own the VIP if both nodes had started
+ * together.
  *
- * It preempts START_WAIT after the later of the two has joined, which gives its service proxy and
- * pod network time to start. The opportunity ends after another START_WAIT. A node that becomes the
- * winner later does so for another reason, such as a new endpoint, which does not justify a move.
+ * Preemption is due START_WAIT after the later of the two nodes has joined, which gives the service
+ * proxy and the pod network time to start. It stays possible for another START_WAIT. A node that
+ * becomes the winner after that does so for another reason, such as a new endpoint, which does not
+ * justify a move.
  */
 static usec_t preemption_time(const struct owner_update *u, const char *node)
 {
@@ -109,7 +112,7 @@ bool vip_should_probe_owner(const struct owner_update *u)
 	return false;
 }
 
-/* ---- the times at which guards begin or end; 0 is always past ---- */
+/* ---- the times at which guards begin or end; 0 means at once ---- */
 
 /* Returns when the VIP may leave its owner, for the reason that the election gave. */
 static usec_t move_time(const struct owner_update *u)
@@ -182,13 +185,17 @@ static usec_t overdue_time(const struct owner_update *u)
 
 	if (!u->v->unclaimed_since || u->in->stale || own.presence != PRESENCE_ACTIVE)
 		return USEC_NEVER;
-	/* Nearly every claim arrives sooner, so do not assess all candidates yet. */
+	/*
+	 * Nearly every claim arrives before `earliest`, so put off the cost of assessing all
+	 * candidates until then.
+	 */
 	if (u->now < earliest)
 		return earliest;
 	/*
-	 * A node that cannot deliver traffic does not step in while a proxy has a claim, because
-	 * the proxy's replies still serve the clients. Nor does it if it considers the owner down:
-	 * its own fault may hide an owner that the chosen node still hears.
+	 * If this node cannot deliver traffic, it does not take over while a proxy has a claim,
+	 * because the proxy's replies still serve the clients. It also does not take over if it
+	 * considers the owner down: this node's own fault may be hiding an owner that the chosen
+	 * node still hears.
 	 */
 	if (own.impairment >= IMPAIRED_FORWARDING &&
 	    (u->v->n_claims > 0 || u->choice.reason == MOVE_OWNER_DOWN))
@@ -205,7 +212,10 @@ static unsigned guard_if(bool holds, enum vip_guard guard)
 	return holds ? guard : 0;
 }
 
-/* Returns guards in which `guard` holds from the time `begin`. */
+/*
+ * Returns `guard` if the time `begin` has been reached. Otherwise returns no guard, and `begin` as
+ * the time at which the result changes.
+ */
 static struct vip_guards guard_from(const struct owner_update *u, usec_t begin,
 				    enum vip_guard guard)
 {
@@ -220,8 +230,9 @@ static bool is_proxying_for_choice(const struct owner_update *u)
 }
 
 /*
- * Reports whether a peer replies on behalf of the last owner. Other claims do not count: while the
- * VIP is unclaimed, any such claim has lost to a proxy's, and its node will withdraw it.
+ * Reports whether a peer replies on behalf of the last owner. Claims in other states do not count.
+ * The VIP is unclaimed despite such a claim only if a proxy's claim outranks it, and the outranked
+ * node will then withdraw its claim.
  */
 static bool is_peer_proxying(const struct vip *v)
 {

@@ -20,8 +20,9 @@ struct fitness vip_assess(const struct health *h, const struct health_node *node
 
 	f.busy = f.presence == PRESENCE_ACTIVE && node->busy;
 	/*
-	 * A silent node receives no claims, so it would go on replying if its VIPs moved. Treat it
-	 * as healthy, so that no impairment moves them and creates a duplicate owner.
+	 * A silent node receives no claims, so it would go on replying to ARP and NDP if its VIPs
+	 * moved. Treat the node as healthy, so that no impairment moves its VIPs and creates a
+	 * duplicate owner.
 	 */
 	if (f.presence == PRESENCE_SILENT)
 		f.impairment = IMPAIRED_NOT;

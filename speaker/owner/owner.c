@@ -144,8 +144,9 @@ static bool is_stale_proxy(const struct vip *v, const char *self, const struct v
 /*
  * Reports whether claim `a` outranks `b`: by epoch, then by state, then by node name.
  *
- * A proxy's claim carries the epoch of the restarting owner, so it outranks the same nodes as the
- * owner would. Once that owner claims the VIP again, the proxy's claim loses to every other.
+ * A proxy's claim carries the epoch of the restarting owner, so it outranks the same claims as the
+ * owner's claim would. Once that owner claims the VIP again, the proxy's claim is stale, and loses
+ * to every claim that is not stale.
  */
 static bool beats(const struct vip *v, const char *self, const struct vip_claim *a,
 		  const struct vip_claim *b)
@@ -159,7 +160,10 @@ static bool beats(const struct vip *v, const char *self, const struct vip_claim 
 	return strcmp(a->node, b->node) < 0;
 }
 
-/* Returns the strongest claim if a peer has it, and otherwise NULL. */
+/*
+ * Returns the strongest claim of any peer, or NULL if no peer claims the VIP or this node's own
+ * claim is stronger.
+ */
 static const struct vip_claim *winning_claim(const struct vip *v, const char *self)
 {
 	const struct vip_claim own = {(char *)self, v->state, v->epoch, v->elected};
@@ -231,7 +235,7 @@ static void take(const struct owner_update *u)
 	owner_set(u, u->in->self);
 }
 
-/* Enters the state `next`. `elected` is the node that has the VIP or is about to, or NULL. */
+/* Enters the state `next`. `elected` is the node that owns the VIP or is about to, or NULL. */
 static void enter(const struct owner_update *u, enum vip_state next, const char *elected,
 		  enum move_reason reason)
 {
@@ -295,7 +299,7 @@ static void hash_elect(const struct owner_update *u)
 
 /*
  * Reports whether `node`, which may be NULL, has a backlog. Its claims and ARP replies are then
- * late, so the callers extend their waits instead of concluding that it has failed.
+ * late, so the callers extend their waits instead of concluding that the node has failed.
  */
 static bool is_busy(const struct owner_update *u, const char *node)
 {
@@ -358,9 +362,9 @@ static void table_elect(struct owner_update *u)
 		return;
 	}
 	/*
-	 * Record the chosen node as the owner now. Its claim may never arrive, for example if it is
-	 * silent. If this node remained the last known owner, the next election would choose it
-	 * again.
+	 * Record the chosen node as the owner now, because its claim may never arrive, for example
+	 * if it is silent. Elections favor the last known owner, so if this node stayed in
+	 * v->owner, the next election would give the VIP back to this node.
 	 */
 	if (row->next == VIP_BACKUP && c.node &&
 	    (is_claiming(v->state) || vip_is_silent(u, c.node)))
@@ -369,8 +373,9 @@ static void table_elect(struct owner_update *u)
 }
 
 /*
- * Starts or schedules a probe for another host that uses the VIP, or for an owner that may be
- * off-link. Returns true if the probe starts now.
+ * Starts or schedules an ARP or NDP probe of the VIP. A node that claims the VIP probes for another
+ * host that uses the IP. Any other node probes, if `probe_owner` is set, whether the owner replies
+ * on the VIP's network. Returns true if the probe starts now.
  */
 static bool probe_start(const struct owner_update *u, bool probe_owner)
 {
@@ -391,7 +396,9 @@ static bool probe_start(const struct owner_update *u, bool probe_owner)
 /*
  * Reports whether the VIP needs another update at once. This update evaluated the guards and their
  * deadlines for the state `from`. In the new state, other rows may apply or a wait may have to
- * start, and no input is certain to arrive and trigger that.
+ * start, and without a follow-up, that would happen only when some unrelated input arrives. A
+ * transition needs no follow-up if it is final: this node has become Backup behind a peer's claim,
+ * or has entered another state as the chosen node.
  */
 static bool needs_follow_up(const struct owner_update *u, enum vip_state from)
 {

@@ -16,13 +16,13 @@
 #define VIP_CLAIM_MAX (1 + 8 + 1 + NODE_NAME_MAX + 1) /* bytes of an encoded claim */
 
 /*
- * A peer's claim. A later version may send a state or a reason that the enums lack, so neither may
- * index a table. A peer with such a state holds the VIP.
+ * A peer's claim. A later version may send a state or a reason that the enums lack, so neither
+ * value may index a table. A claim with an unknown state ranks like an owner's claim.
  */
 struct vip_claim {
 	char *node;
 	enum vip_state state;
-	uint64_t epoch; /* Of two owners, the one with the higher epoch stays. */
+	uint64_t epoch; /* The claim with the higher epoch wins; see epoch.c. */
 	char *subject;  /* the successor when releasing, the owner when proxying, otherwise "" */
 	enum move_reason reason; /* why the node is releasing the VIP */
 };
@@ -55,7 +55,7 @@ struct vip {
 	 * not confirmed yet.
 	 */
 	bool provisional;
-	int link_weight; /* what the current state of this node's links has added to the epoch */
+	int link_weight; /* the weight that epoch_revise() has added for the links' current state */
 
 	struct vip_claim *claims;
 	size_t n_claims;
@@ -67,7 +67,7 @@ struct vip {
 
 	usec_t unclaimed_since;  /* since when `elected` has been expected to claim the VIP, or 0 */
 	usec_t release_end;      /* when a releasing node stops waiting for its successor */
-	usec_t preemption_until; /* Until then, this node yields to a better-ranked node. */
+	usec_t preemption_until; /* until when this node yields to a better-ranked node */
 	bool hash_only;          /* The previous update used MetalLB's election. */
 
 	uint64_t inputs; /* a hash of the candidates */
@@ -78,13 +78,17 @@ struct vip {
 struct vip_input {
 	const char *self;
 	struct election election;
-	/* With MetalLB speakers in the cluster, the first candidate wins regardless of health. */
+	/*
+	 * A speaker in the cluster is MetalLB's, or has heartbeats turned off. All nodes then use
+	 * MetalLB's election, in which the first candidate wins regardless of health.
+	 */
 	bool hash_only;
 	bool reelect; /* Disregard the current owner once. */
 	bool stale;   /* This node's candidates are outdated. */
 	/* Do not reply before the conflict probe has found the VIP unused. */
 	bool yield_on_conflict;
-	bool is_proxy; /* This node replies for a restarting owner. */
+	/* If the owner is restarting, this node is the best choice to reply on its behalf. */
+	bool is_proxy;
 	/*
 	 * The other speakers may still be starting. This node takes a VIP without an owner, but
 	 * hands it over if a better-ranked node joins within PREEMPTION_PERIOD.
@@ -115,8 +119,9 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now);
  */
 bool vip_set_claim(struct vip *v, const char *node, struct rd value);
 /*
- * Reports whether a peer's claim outranks that of this node, `self`. Needs none of the election's
- * inputs, so the caller can stop replying before it gets to vip_update().
+ * Reports whether a peer's claim outranks the claim of this node, `self`. Needs none of the
+ * election's inputs, so the caller can stop replying as soon as a claim arrives, even if the VIP's
+ * vip_update() is still far back in its queue.
  */
 bool vip_is_outranked(const struct vip *v, const char *self);
 /* Encodes this node's claim. Returns its length, or 0 if there is none. */

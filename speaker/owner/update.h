@@ -13,12 +13,14 @@ struct owner_update {
 	struct vip *v;
 	const struct vip_input *in;
 	usec_t now;
-	const struct vip_claim *peer; /* the strongest claim, if a peer has it; otherwise NULL */
-	bool outranked;               /* by `peer` or by a proxy */
+	/* the strongest claim, or NULL if there is none or it is this node's or a proxy's */
+	const struct vip_claim *peer;
+	/* A peer has the strongest claim: either `peer`, or a proxy. */
+	bool outranked;
 	struct choice choice;
 };
 
-/* Reports whether a node in this state has the VIP or is about to get it. */
+/* Reports whether a node in this state owns the VIP or is about to own it. */
 static inline bool is_claiming(enum vip_state state)
 {
 	return state != VIP_BACKUP && state != VIP_PROXY;
@@ -50,19 +52,23 @@ bool vip_awaits_claim(const struct owner_update *u);
 /* Evaluates the guards that the rows of the situation test. Requires a current unclaimed_since. */
 struct vip_guards vip_guards_of(const struct owner_update *u, enum vip_situation situation);
 /*
- * Reports whether the owner has no IP in the VIP's subnet, and this node is the first healthy
- * candidate that has one and could keep the VIP. The owner may still be on that network through an
- * interface without an IP, so only a probe decides.
+ * Reports whether this node should probe the VIP to test its owner. That is so if the owner has no
+ * IP in the VIP's subnet, and this node is the first healthy candidate that has an IP there and
+ * could keep the VIP. The owner may still be on that network through an interface without an IP, so
+ * the VIP moves only if the probe gets no reply.
  */
 bool vip_should_probe_owner(const struct owner_update *u);
 
 /* ---- epoch.c: which of two owners stays ---- */
 
-#define EPOCH_INITIAL ((uint64_t)1 << 62) /* leaves room in both directions */
+#define EPOCH_INITIAL ((uint64_t)1 << 62) /* leaves room to add and subtract weights */
 
 /* Adjusts the epoch when this node takes the VIP. Call before changing v->owner. */
 void epoch_take(const struct owner_update *u);
-/* Adjusts the epoch for evidence that has arrived since. Call at the end of each update. */
+/*
+ * Adjusts the epoch for evidence that arrives after a takeover: a confirmation by the API server,
+ * or a change of this node's links. Call at the end of each update.
+ */
 void epoch_revise(const struct owner_update *u);
 
 #endif
