@@ -30,7 +30,7 @@ void cache_watch_retry_soon(struct cache_watch *w);
 const char *cache_watch_list_error(const struct cache_watch *w);
 /* Reports whether kube_informer_has_failed() for the kind, even if the kind is optional. */
 bool cache_watch_has_failed(const struct cache_watch *w, enum api_kind kind);
-/* Reports whether kube_informer_is_forbidden() for the kind. */
+/* Reports whether a list or watch of the kind currently fails with 403 Forbidden. */
 bool cache_watch_is_forbidden(const struct cache_watch *w, enum api_kind kind);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and

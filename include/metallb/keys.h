@@ -13,8 +13,8 @@
 /* On a Service: a new value triggers a re-election of the layer 2 owner. */
 #define ANNOTATION_REELECT "metallb.io/re-elect"
 /*
- * On a speaker's ConfigurationState: the image of its pod. In MetalLB's DaemonSet, nothing else
- * shows whose speaker an image contains.
+ * On a speaker's ConfigurationState: the image of its pod. Only our speakers set it. An image can
+ * have any name, so in MetalLB's DaemonSet, only this annotation shows that an image is ours.
  */
 #define ANNOTATION_SPEAKER_IMAGE "metallb.io/speaker-image"
 
