@@ -10,7 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* notBefore is ten years ago, so that no clock that is behind finds a certificate not yet valid. */
+/*
+ * notBefore is backdated by ten years, so that a certificate is already valid for a host whose
+ * clock is far behind.
+ */
 #define X509_BACKDATE_S ((int64_t)3650 * 86400)
 
 EVP_PKEY *x509_generate_key(void);

@@ -285,7 +285,10 @@ static const struct field v1beta1_peer_spec_fields[] = {
 	FROM("peerASNFrom", PEER_PEER_ASN, value_source),
 };
 
-/* The schema of v1beta1 allows port 0, but the admission webhook sees the object as v1beta2. */
+/*
+ * Rejects port 0. The schema of v1beta1 allows that port, but the admission webhook receives the
+ * object as v1beta2, which does not allow it.
+ */
 static bool v1beta1_peer_finish(struct decoder *d, void *base)
 {
 	const struct bgppeer *peer = base;

@@ -197,7 +197,10 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		},
 		&text);
 	json_object_put(body);
-	/* A watch's disconnect is routine, and so is its expiry; warn only if either repeats. */
+	/*
+	 * It is routine for a watch to be disconnected, or for its resourceVersion to expire. Warn
+	 * only if the same happens twice in a row.
+	 */
 	if ((was_connected && w->failures == 0) || (w->expired && !w->previous_expired) ||
 	    !w->failed)
 		kube_watch_log(w, KUBE_WATCH_DEBUG, "", buf_str(&text));

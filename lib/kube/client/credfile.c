@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects changes to credential files. The kubelet replaces these files by renaming, so the inode
- * is compared in addition to the modification time and size. With each new token, it also replaces
- * the unchanged ca.crt, so only a different content counts as a change.
+ * is compared in addition to the modification time and size. With each new token, the kubelet also
+ * replaces ca.crt with an identical copy, so a file counts as changed only if the hash of its
+ * content differs too.
  */
 #include "lib/kube/client/credfile.h"
 

@@ -8,7 +8,8 @@
 
 void ping_queue(CURLM *multi)
 {
-	CURL *easy = curl_easy_init(); /* Upkeep needs a handle that has no connection. */
+	/* curl_easy_upkeep() needs an easy handle in `multi` that has no connection of its own. */
+	CURL *easy = curl_easy_init();
 
 	if (!easy || curl_multi_add_handle(multi, easy) != CURLM_OK)
 		abort();
@@ -18,7 +19,11 @@ void ping_queue(CURLM *multi)
 	curl_easy_cleanup(easy);
 }
 
-/* If this process reads slowly, a full receive window can hold back the reply. */
+/*
+ * Reports whether received data is waiting in the socket. Such a connection does not count as
+ * silent: if this process reads slowly, the receive window fills up, and the server cannot send its
+ * reply to the PING.
+ */
 static bool has_unread_data(int fd)
 {
 	char byte;
@@ -31,7 +36,10 @@ bool ping_has_timed_out(struct ping_check *check, int fd)
 	struct tcp_info info = {0};
 	socklen_t len = sizeof(info);
 
-	/* The TLS handshake has been received, so 0 means that the kernel does not count. */
+	/*
+	 * The socket has received at least the TLS handshake, so a count of 0 means that this
+	 * kernel does not provide tcpi_bytes_received.
+	 */
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) < 0 || info.tcpi_bytes_received == 0)
 		return false;
 	bool is_silent = info.tcpi_bytes_received == check->received && !has_unread_data(fd);

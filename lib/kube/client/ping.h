@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Checks a connection with HTTP/2 PINGs (RFC 9113, section 6.7). Unlike TCP keepalives, they detect
- * a server that hangs while its kernel still replies, and they reset the idle timer of a TCP proxy.
- * Private to http.c.
+ * Checks a connection with HTTP/2 PINGs (RFC 9113, section 6.7). Unlike TCP keepalives, PINGs
+ * detect a server that hangs while its kernel still replies, and they reset the idle timer of a TCP
+ * proxy. Private to http.c.
  *
- * libcurl does not report the replies, so any data that the kernel receives counts as one. Silence
- * is counted in checks, not in time, so a pause of this process counts as one interval at most.
+ * libcurl does not report the replies to PINGs, so any data that the socket receives counts as a
+ * reply. Silence is measured by counting calls of ping_has_timed_out(), not with the clock, so a
+ * pause of this process counts as one interval at most.
  */
 #ifndef LIB_KUBE_CLIENT_PING_H
 #define LIB_KUBE_CLIENT_PING_H
