@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recognizes our workloads by their command and environment, whatever their image is called. Any
- * other container is MetalLB's if it has the name of one of MetalLB's images
- * (quay.io/metallb/controller, bitnami/metallb-speaker and their mirrors), or MetalLB's environment
- * variables. MetalLB's DaemonSet thus remains MetalLB's when it runs our image.
+ * other container is MetalLB's if it has MetalLB's environment variables, or if its image has the
+ * name of one of MetalLB's images (quay.io/metallb/controller, bitnami/metallb-speaker and their
+ * mirrors). MetalLB's DaemonSet lacks ENV_PASSWORDS_SECRET, so it still counts as MetalLB's when it
+ * runs our image.
  */
 #include "operator/coexist/workload.h"
 

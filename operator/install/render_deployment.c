@@ -18,7 +18,7 @@
 
 static const struct field {
 	const char *name;
-	size_t offset; /* in struct metallb, except for NODE_SELECTOR */
+	size_t offset; /* of the value in struct metallb; unused for NODE_SELECTOR */
 	bool of_container;
 } fields[] = {
 	{"affinity", offsetof(struct metallb, controller.affinity), false},
@@ -68,8 +68,12 @@ static struct json_object *original_selector(struct json_object *live)
 }
 
 /*
- * A selector that adds nothing is no override. If we applied it, restoring the original would
- * change nothing, so we would remain the field's manager, and the next apply would delete it.
+ * Reports whether the MetalLB resource adds or changes an entry of the original node selector. Only
+ * then does the selector count as an override.
+ *
+ * Applying an identical selector would make the operator a manager of the field. The patch that
+ * later restores the original would change nothing, so the operator would remain the manager, and
+ * its next server-side apply, which omits the field, would delete the selector.
  */
 static bool extends_selector(const struct metallb *m, struct json_object *live)
 {
@@ -142,7 +146,10 @@ static void add_container(struct json_object *spec, const struct metallb *m,
 	render_env_var(container_spec, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
 }
 
-/* Server-side apply replaces a node selector as a whole, so ours includes the original entries. */
+/*
+ * Adds the pod settings of the MetalLB resource to the template. Server-side apply replaces a node
+ * selector as a whole, so the applied selector must repeat the original entries.
+ */
 static void add_overrides(struct json_object *template, const struct metallb *m,
 			  const struct render_deployment *d, struct json_object *live)
 {

@@ -210,7 +210,10 @@ static struct json_object *condition_with_reason(struct json_object *deployment,
 	return json_find(json_at(deployment, "status", "conditions"), "reason", reason);
 }
 
-/* Kubernetes keeps the reason NewReplicaSetAvailable until the next rollout begins. */
+/*
+ * Kubernetes sets the reason NewReplicaSetAvailable when a rollout completes, and keeps it until
+ * the next rollout begins. With that reason, an unready replica is therefore not part of a rollout.
+ */
 bool deployment_is_updating(struct json_object *deployment)
 {
 	return deployment_is_outdated(deployment) ||

@@ -16,8 +16,11 @@ struct speaker_pod {
 	char *node, *name;
 	char *not_ready_reason; /* human-readable reason why the pod is not ready, or "" */
 	bool ready;
-	bool runs_metallb; /* The DaemonSet counts such a pod as updated while a migration holds it.
-			    */
+	/*
+	 * The pod runs MetalLB's speaker. The DaemonSet's status does not show that, because it
+	 * counts the pod as updated while a migration holds the pod back.
+	 */
+	bool runs_metallb;
 };
 
 /*

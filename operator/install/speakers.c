@@ -345,8 +345,9 @@ static bool has_synced(const struct speakers *s)
 }
 
 /*
- * Evaluates the installation. Returns false if the previous status must remain: a new leader has
- * yet to list the workloads, or they are available but a task has neither finished nor failed.
+ * Evaluates the installation. Returns false if the previous status must remain. That is the case
+ * while a new leader has yet to list the workloads, unless the result is Degraded, and while the
+ * workloads are available but a task has neither finished nor failed.
  */
 static bool evaluate_status(struct speakers *s, const struct setting *set, usec_t now,
 			    struct install_status *st)

@@ -45,10 +45,11 @@ struct certs_spec {
 };
 
 /*
- * Returns the value for certs_spec.now_s, from this node's time and the API server's (0 if
- * unknown). A clock that is behind would issue expired certificates, so the later time wins. If
- * that time is wrong, X509_BACKDATE_S covers the error; a server time that is further ahead is
- * ignored.
+ * Returns the value for certs_spec.now_s, from this node's time and the API server's time (0 if
+ * unknown). A node whose clock is behind would issue certificates that have already expired, so the
+ * later time is used. If that time is too far ahead, the certificates are still valid, because
+ * notBefore is backdated by X509_BACKDATE_S. A server time that is ahead by X509_BACKDATE_S or more
+ * is ignored.
  */
 int64_t certs_now(int64_t local_s, int64_t server_s);
 

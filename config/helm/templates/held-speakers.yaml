@@ -1,6 +1,7 @@
 {{- /*
-While OnDelete holds MetalLB's speakers back, they need objects that the upgrade replaces. Without their RBAC permissions, a speaker
-that restarts joins the gossip and wins VIPs, but never announces them. The first upgrade without OnDelete deletes these objects.
+While the update strategy OnDelete keeps MetalLB's speaker pods running, this file keeps the RBAC permissions and the ConfigMap that
+they need and that the upgrade would remove. Without those permissions, a MetalLB speaker that restarts joins the gossip cluster
+and wins VIPs, but never announces them. The first upgrade without OnDelete deletes these objects.
 */ -}}
 {{- include "metallb.defaults" . }}
 {{- $full := include "metallb.fullname" . }}
@@ -10,7 +11,7 @@ that restarts joins the gossip and wins VIPs, but never announces them. The firs
 {{- range $pod := dig "items" list (lookup "v1" "Pod" .Release.Namespace "") }}
 {{- $isSpeaker := true }}
 {{- range $key, $value := $selector }}{{ $isSpeaker = and $isSpeaker (eq (dig "metadata" "labels" $key "" $pod) $value) }}{{ end }}
-{{- /* Any image can have any name, but only this chart sets METALLB_DAEMONSET. */}}
+{{- /* An image can have any name, so recognize MetalLB's pods by the absence of METALLB_DAEMONSET, which only this chart sets. */}}
 {{- if and $isSpeaker (not (contains "\"METALLB_DAEMONSET\"" (toJson $pod.spec.containers))) }}{{ $held = true }}{{ end }}
 {{- end }}
 {{- end }}

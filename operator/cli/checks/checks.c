@@ -12,8 +12,12 @@ enum {
 	PREFLIGHT = 1 << 0,   /* doctor, while MetalLB runs without any of our programs */
 	VIP_ONLY = 1 << 1,    /* only the control plane VIP is installed */
 	NO_SPEAKERS = 1 << 2, /* cluster.settings.allocation_only */
-	METALLB = 1 << 3, /* MetalLB's workloads, with either speaker, unless PREFLIGHT applies */
-	/* doctor, while the MetalLB Operator fights ours; other findings would be symptoms */
+	/* only MetalLB's workloads exist, with its image or ours, and PREFLIGHT does not apply */
+	METALLB = 1 << 3,
+	/*
+	 * doctor, while the MetalLB Operator and our operator overwrite each other's workloads.
+	 * Only that conflict is reported, because other findings would be its symptoms.
+	 */
 	TWO_OPERATORS = 1 << 4,
 };
 

@@ -85,7 +85,8 @@ void check_rp_filter(struct checker *ck);
 
 /* ---- checks/pod_range.c ---- */
 
-/* Reports pools and node IPs in the range from which pods get IPs. Part of check_node_addresses().
+/*
+ * Reports pools and node IPs that overlap the cluster's pod range. Part of check_node_addresses().
  */
 void check_pod_range(struct checker *ck);
 
@@ -155,7 +156,10 @@ void check_clocks(struct checker *ck);
 
 /* ---- checks/speaker_only.c ---- */
 
-/* Reports whether our speaker can run in MetalLB's DaemonSet, or checks it if it already does. */
+/*
+ * Reports whether our speaker can run in MetalLB's DaemonSet. If it already runs there, checks the
+ * requirements of that installation.
+ */
 void check_speaker_only(struct checker *ck);
 
 /* ---- checks/migration.c ---- */

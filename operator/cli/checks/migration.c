@@ -318,7 +318,11 @@ static bool has_facts(struct checker *ck)
 	return true;
 }
 
-/* The MetalLB Operator overwrites our other workloads, but not the webhook server. */
+/*
+ * The MetalLB Operator overwrites our operator and speaker workloads, which then look like
+ * MetalLB's. It leaves our webhook server alone, so that Deployment still shows that metallb-c was
+ * installed.
+ */
 bool check_has_two_operators(const struct facts *f)
 {
 	const char *image;

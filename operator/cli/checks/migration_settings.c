@@ -238,7 +238,10 @@ static void check_option(const struct source *s, const char *name, const char *v
 
 	if (known && (!o->defaults || !*value || words_contain(o->defaults, value)))
 		return;
-	/* The MetalLB Operator always sets these, and its procedure takes care of them. */
+	/*
+	 * The MetalLB Operator always sets these two options. They need no finding, because
+	 * "Migrate from the MetalLB Operator" in the migration guide covers them.
+	 */
 	if (workload_is_from_operator(s->workload) &&
 	    words_contain("--webhook-mode METALLB_ML_SECRET_NAME", name))
 		return;
@@ -385,7 +388,10 @@ static void check_excluded_interfaces(const struct source *s)
 	_cleanup_(json_putp) json_object *defaults = excluded_in(ours), *before = excluded_in(map);
 	json_object *after = json_count(current(s, path)) > 0 ? current(s, path) : defaults;
 
-	/* The MetalLB Operator's list is fixed, and its CRD would prune the field. */
+	/*
+	 * Under the MetalLB Operator, there is nothing to carry over: users cannot change its list
+	 * of excluded interfaces, and its MetalLB CRD would prune our field for that list.
+	 */
 	if (!map || workload_is_from_operator(s->workload))
 		return;
 	if (json_count(before) == 0) { /* An empty field would select the defaults. */
@@ -433,7 +439,10 @@ static void check_frr_k8s_backend(const struct source *s)
 	}
 }
 
-/* Returns the image whose tag is MetalLB's version. The speakers may run ours instead. */
+/*
+ * Returns the image whose tag gives MetalLB's version. Prefers the controller's image, because the
+ * speakers may already run our image.
+ */
 static const char *versioned_image(const struct source *s)
 {
 	const char *image;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports pools and node IPs that conflict with pod IPs. A node's podCIDRs are only its share of
- * the cluster's pod range. New nodes get further shares, and Calico ignores them altogether. No
- * I/O.
+ * the cluster's pod range. Checking the shares is not enough, because new nodes get further shares,
+ * and Calico assigns pod IPs without regard to podCIDRs. No I/O.
  */
 #include <string.h>
 
@@ -63,7 +63,7 @@ static bool pool_overlaps(const struct config_pool *pool, const struct prefix *p
 	return false;
 }
 
-/* Reports each node whose share the pool overlaps. Returns whether there is any. */
+/* Reports each node whose podCIDRs overlap the pool. Returns whether there is such a node. */
 static bool report_shares(struct checker *ck, const struct config_pool *pool)
 {
 	bool found = false;
@@ -139,7 +139,7 @@ void check_pod_range(struct checker *ck)
 	add_cluster_ranges(ck->f, &ranges);
 	for (size_t i = 0; i < cl->config->n_pools; i++)
 		report_pool(ck, &cl->config->pools[i], &ranges);
-	/* Without kube-proxy, the shares are all that is known of the range. */
+	/* If kube-proxy does not reveal the pod range, use the nodes' podCIDRs instead. */
 	if (ranges.n == 0)
 		for (size_t i = 0; i < cl->n_nodes; i++)
 			for (size_t k = 0; k < cl->nodes[i]->pod_cidrs.n; k++)

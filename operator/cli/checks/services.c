@@ -409,7 +409,11 @@ void check_sessions(struct checker *ck)
 		check_bfd(ck, e->value);
 		check_graceful_restart(ck, e->value);
 	}
-	/* With native BGP, MetalLB's webhook rejects the fields that this note recommends. */
+	/*
+	 * report_graceful_restart() recommends enableGracefulRestart and bfdProfile. With native
+	 * BGP, MetalLB's webhook rejects both, so omit the note while only MetalLB's workloads
+	 * exist.
+	 */
 	if (!facts_have_only_metallb(ck->f))
 		report_graceful_restart(ck);
 	if (cl->n_sessions > 0)

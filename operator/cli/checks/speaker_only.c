@@ -17,12 +17,15 @@ static bool has_setting(json_object *speaker, const char *flag, const char *vari
 	       kube_json_get(var, "valueFrom");
 }
 
-/* Returns why our speaker cannot run in this DaemonSet and what to change, or NULL. */
+/* Returns the change that this DaemonSet needs before it can run our speaker, or NULL. */
 static const char *find_obstacle(json_object *speaker)
 {
 	json_object *ports = kube_json_get(json_item(workload_containers(speaker), 0), "ports");
 
-	/* Until 0.15, the probes request /metrics from this port, with HTTP and without a token. */
+	/*
+	 * Only MetalLB 0.15 and earlier have this port. Their probes request /metrics from it with
+	 * plain HTTP and without a token, which our speaker does not serve.
+	 */
 	if (json_find(ports, "name", "monitoring"))
 		return "upgrade MetalLB to 0.16";
 	if (*workload_env(speaker, "FRR_CONFIG_FILE"))
@@ -35,7 +38,9 @@ static const char *find_obstacle(json_object *speaker)
 
 /*
  * Returns whether a change of the image has stalled: a speaker pod is not Ready, and a Ready pod
- * has another image. A speaker that exits at once does not report its image.
+ * has another image. Only the last listed pod of each kind is compared. settings.speaker_only
+ * misses this case, because a speaker that exits at once never reports its image in a
+ * ConfigurationState.
  */
 static bool has_stalled(const struct facts *f)
 {
@@ -52,7 +57,10 @@ static bool has_stalled(const struct facts *f)
 	return ready && unready && strcmp(ready, unready) != 0;
 }
 
-/* The permission review is that of review_speaker_only() in model/fetch.c. */
+/*
+ * Checks an installation in which MetalLB's DaemonSet already runs our image. `review` is the
+ * access review for watching pods, from review_speaker_only() in model/fetch.c.
+ */
 static void check_replaced(struct checker *ck, json_object *review)
 {
 	if (*kube_json_str(review, "problem"))
@@ -76,7 +84,10 @@ void check_speaker_only(struct checker *ck)
 
 	if (!speaker || !facts_have_only_metallb(ck->f))
 		return;
-	/* These show whether the speakers have been replaced. */
+	/*
+	 * Report read errors of the pods and the ConfigurationStates, because `replaced` is derived
+	 * from both.
+	 */
 	if (ck->f->results[FACT_PODS].error)
 		check_report_missing(ck, FACT_PODS);
 	if (ck->f->results[FACT_CONFIG_STATES].error)

@@ -50,7 +50,11 @@ static void print_findings(json_object *findings, bool has_only_metallb)
 	}
 }
 
-/* A speaker-only installation can be healthy even though a full migration needs preparation. */
+/*
+ * Returns the exit status for the findings. In a speaker-only installation, findings of the
+ * migration check do not count: the installation can be healthy even though a full migration needs
+ * preparation.
+ */
 static int exit_status(const struct cluster *cluster, json_object *findings)
 {
 	_cleanup_(json_putp) json_object *relevant = json_new("[]");

@@ -45,7 +45,11 @@ static void build_config(struct cluster *cl)
 /* Reports whether the speaker works, and is unready only on purpose. */
 static bool stops_rollout(const struct cluster *cl, json_object *pod)
 {
-	/* MetalLB's CRD prunes the errors, so assume that a speaker works if it runs. */
+	/*
+	 * A speaker reports in status.errors that it stays unready on purpose, but MetalLB's
+	 * ConfigurationState CRD prunes that field. So assume that any running speaker that is
+	 * unready is unready on purpose.
+	 */
 	if (cl->settings.speaker_only)
 		return pod_runs_unready(pod);
 	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state) {

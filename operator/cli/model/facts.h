@@ -115,8 +115,8 @@ struct facts {
 	struct fact_result results[FACT_COUNT];
 	/*
 	 * Results of the RBAC access reviews: [{account, permission, allowed, problem}]. An entry
-	 * without "account" applies to the current user, and one with "ofMetalLB" to the speakers
-	 * of MetalLB that remain during a migration.
+	 * without "account" applies to the current user. An entry with "ofMetalLB" applies to
+	 * MetalLB's speakers that remain during a migration.
 	 */
 	struct json_object *permissions;
 	struct json_object *crds; /* array of the CRDs embedded in this binary */

@@ -352,7 +352,10 @@ static void review_user_permissions(struct fetch *fetch)
 		}
 }
 
-/* Checks whether the speakers of MetalLB that have outlived their DaemonSet could start again. */
+/*
+ * Reviews the RBAC permissions of MetalLB's speaker pods that remain after their DaemonSet was
+ * deleted or replaced. Without those permissions, such a speaker cannot start again.
+ */
 static void review_old_speakers(struct fetch *fetch)
 {
 	const struct facts *f = fetch->facts;
@@ -375,7 +378,10 @@ static bool is_rbac_needed(const struct facts *f, const char *file)
 	return strcmp(file, "speaker_management.yaml") != 0 || facts_operator_manages_speakers(f);
 }
 
-/* Reviews the permission that MetalLB's speakers lack, and that ours need in order to be ready. */
+/*
+ * Reviews whether the ServiceAccount of MetalLB's speakers may watch pods. MetalLB does not grant
+ * that permission, and our speaker does not become ready without it.
+ */
 static void review_speaker_only(struct fetch *fetch)
 {
 	json_object *speaker = workload_find_metallb(fetch->facts, FACT_DAEMONSETS);

@@ -147,7 +147,10 @@ struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 
 struct json_object *permissions_of_metallb_speakers(struct json_object *pods, const char *ns)
 {
-	/* Every MetalLB that can gossip with our speakers lists these; newer versions list more. */
+	/*
+	 * Every MetalLB version that can gossip with our speakers lists these resources at startup.
+	 * Newer versions list more resources.
+	 */
 	const struct {
 		const char *resource, *ns;
 	} lists[] = {{"namespaces", ""}, {"configmaps", ns}, {"secrets", ns}};

@@ -23,7 +23,9 @@ struct cluster_settings {
 	bool allocation_only;
 	/* MetalLB is installed, and some or all of its speaker pods run our image. */
 	bool speaker_only;
-	/* The backend after a migration with the manifest. It can differ only with `speaker_only`.
+	/*
+	 * The BGP backend after a migration with the manifest. It differs from `backend` only if
+	 * `speaker_only` is set, because `backend` then comes from MetalLB's DaemonSet.
 	 */
 	enum bgp_backend migration_backend;
 };

@@ -72,7 +72,7 @@ json_object *workload_find_metallb(const struct facts *f, enum fact fact);
 
 /* Returns the Deployment of the MetalLB Operator in our namespace, or NULL. */
 json_object *workload_find_metallb_operator(const struct facts *f);
-/* Returns whether the MetalLB Operator has created MetalLB's workload, which may be NULL. */
+/* Returns whether the MetalLB Operator has created the workload `o`, which may be NULL. */
 bool workload_is_from_operator(json_object *o);
 
 /* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */
@@ -84,7 +84,7 @@ json_object *pod_find_on_node(const struct facts *f, const char *node, enum work
 
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
-/* Returns whether that is so, and neither our operator nor our DaemonSet is installed. */
+/* Returns whether MetalLB is installed, and neither our operator nor our DaemonSet is. */
 bool facts_have_only_metallb(const struct facts *f);
 /* Returns the number of MetalLB's speaker pods that run our image. */
 size_t facts_count_replaced_speakers(const struct facts *f);

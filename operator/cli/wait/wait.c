@@ -201,8 +201,9 @@ static bool is_allocation_only(struct api_client *c, const char *ns)
 }
 
 /*
- * Appends MetalLB's speaker pods, which the DaemonSet considers up to date while a migration holds
- * them back. Returns false if the API request fails.
+ * Appends the number of pods that still run MetalLB's speaker, if any. The DaemonSet's status does
+ * not show them, because it counts them as up to date while a migration holds them back. Returns
+ * false if the API request fails.
  */
 static bool add_held_speakers(struct api_client *c, const char *ns, struct buf *state)
 {
