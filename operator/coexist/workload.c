@@ -63,6 +63,12 @@ static const char *program(json_object *container)
 	return slash ? slash + 1 : s;
 }
 
+static bool is_our_program(const char *name)
+{
+	return strcmp(name, "operator") == 0 || strcmp(name, "speaker") == 0 ||
+	       strcmp(name, "metallb-canary") == 0;
+}
+
 static enum workload_kind classify_container(json_object *container)
 {
 	if (strcmp(program(container), "speaker") == 0 && has_env(container, ENV_PASSWORDS_SECRET))
@@ -72,6 +78,9 @@ static enum workload_kind classify_container(json_object *container)
 	if (has_env(container, "METALLB_ML_SECRET_NAME") || has_env(container, "METALLB_POD_NAME"))
 		return strcmp(program(container), "operator") == 0 ? WORKLOAD_OUR_OPERATOR
 								   : WORKLOAD_METALLB_CONTROLLER;
+	/* The webhook server, the canary and the control plane VIP set none of those variables. */
+	if (is_our_program(program(container)))
+		return WORKLOAD_UNRELATED;
 	return classify_image(kube_json_str(container, "image"));
 }
 

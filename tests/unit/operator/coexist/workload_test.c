@@ -31,8 +31,7 @@ static void test_workload_classification(void **state)
 		{"{image: 'r:5/a/metallb-c:1', command: [/speaker], env: [{name: "
 		 "METALLB_PASSWORDS_SECRET}]}",
 		 WORKLOAD_OUR_SPEAKER},
-		/* Our image in MetalLB's DaemonSet, to which the MetalLB Operator adds a command.
-		 */
+		/* Our image in MetalLB's DaemonSet; the MetalLB Operator adds a command. */
 		{"{image: metallb-c, env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
 		{"{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}",
 		 WORKLOAD_METALLB_SPEAKER},
@@ -42,6 +41,11 @@ static void test_workload_classification(void **state)
 		 WORKLOAD_OUR_SPEAKER},
 		{"{image: metallb/speaker, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
 		 WORKLOAD_OUR_OPERATOR},
+		{"{image: metallb/speaker, command: [/operator]}", WORKLOAD_UNRELATED},
+		{"{image: metallb/speaker, command: [/metallb-canary]}", WORKLOAD_UNRELATED},
+		{"{image: metallb/speaker, command: [/speaker]}", WORKLOAD_UNRELATED},
+		{"{image: metallb/controller, command: [/controller]}",
+		 WORKLOAD_METALLB_CONTROLLER},
 		{"{image: nginx, command: [/operator]}", WORKLOAD_UNRELATED},
 		{"{image: metallb/frr}", WORKLOAD_UNRELATED},
 		{"{}", WORKLOAD_UNRELATED},
