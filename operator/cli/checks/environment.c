@@ -429,8 +429,8 @@ static void report_overlaps(struct checker *ck, json_object *node)
 		if (!(pool = allocating_pool(ck->cluster->config, a)))
 			continue;
 		check_report_on(ck, ABOUT(.pool = pool), ck->cluster->n_nodes > 1 ? WARN : NOTE,
-				"if Services must fail over or kube-proxy uses IPVS, add the IP to "
-				"spec.avoidAddresses",
+				"if Services must fail over or kube-proxy uses IPVS, remove the IP "
+				"from the pool or add it to spec.avoidAddresses",
 				"address %s of node %s is in pool %s", a, name, pool);
 	}
 }

@@ -26,7 +26,8 @@ static const struct reason {
 	{ANNOUNCE_WITHDRAWN, "the speaker DaemonSet has the annotation " ANNOTATION_WITHDRAW,
 	 "remove the annotation, unless the speakers are being uninstalled"},
 	{ANNOUNCE_OTHER_NODE_IP, "its address is the IP of a node that cannot announce it",
-	 "request another address, and exclude the node IPs with the pool's spec.avoidAddresses"},
+	 "request another address, and remove the node IPs from the pool or add them to "
+	 "spec.avoidAddresses"},
 	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL, ""},
 	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
 	 "check the network plugin"},
@@ -202,8 +203,8 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 
 	if (eval->gateway) {
 		buf_printf(why, "%s is the nodes' default gateway", eval->gateway);
-		buf_add_str(&fix->text,
-			    "list the IP in spec.avoidAddresses, and recreate the Service");
+		buf_add_str(&fix->text, "remove the IP from the pool or add it to "
+					"spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
 		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the "

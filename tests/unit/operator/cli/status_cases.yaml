@@ -506,7 +506,7 @@ cases:
     facts:
       servicel2statuses: {items: []}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, defaultGateways: [198.51.100.1]}}}]}
-    names: ["198.51.100.1 is the nodes' default gateway", "Fix: list the IP in spec.avoidAddresses, and recreate the Service"]
+    names: ["198.51.100.1 is the nodes' default gateway", "Fix: remove the IP from the pool or add it to spec.avoidAddresses, and recreate the Service"]
   - id: not-reported-with-metallbs-chart
     exit: 1
     facts:
