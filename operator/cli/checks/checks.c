@@ -42,7 +42,8 @@ static const struct check_spec {
 	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS),
 	 .during = VIP_ONLY | PREFLIGHT | NO_SPEAKERS | METALLB},
 	{"crds", check_crds, .uses = READS(CRDS), .during = NO_SPEAKERS},
-	{"metallb", check_metallb, .needs = WORKLOADS, .uses = READS(PODS), .during = NO_SPEAKERS},
+	{"metallb", check_metallb, .needs = WORKLOADS, .uses = READS(PODS),
+	 .during = NO_SPEAKERS | TWO_OPERATORS},
 	{"node-health", check_node_health, .needs = HEALTH | READS(NODES)},
 	{"workloads", check_workloads, .needs = WORKLOADS | READS(PODS),
 	 .uses = HEALTH | READS(NODES), .during = NO_SPEAKERS | METALLB},
@@ -86,7 +87,7 @@ static const struct check_spec {
 	{"frr-k8s", check_frr_k8s, .needs = WORKLOADS | READS(PODS),
 	 .uses = READS(FRR_CONFIGURATIONS) | READS(NODES) | READS(PEERS), .sets = FACTS_DOCTOR},
 	{"migration", check_migration, .needs = WORKLOADS, .sets = FACTS_DOCTOR,
-	 .during = PREFLIGHT | NO_SPEAKERS | METALLB | TWO_OPERATORS},
+	 .during = PREFLIGHT | NO_SPEAKERS | METALLB},
 	{"probe", check_probe, .needs = 0, .during = NO_SPEAKERS | METALLB},
 };
 

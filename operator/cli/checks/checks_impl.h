@@ -169,6 +169,8 @@ void check_speaker_only(struct checker *ck);
  * after a migration.
  */
 void check_migration(struct checker *ck);
+/* Reports the MetalLB Operator. Returns whether the other checks can still predict a migration. */
+bool check_metallb_operator(struct checker *ck);
 /* Returns whether metallb-c was installed beside a running MetalLB Operator. */
 bool check_has_two_operators(const struct facts *f);
 

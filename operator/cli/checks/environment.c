@@ -256,6 +256,11 @@ static void report_metallb(struct checker *ck, enum fact fact)
 
 void check_metallb(struct checker *ck)
 {
+	/* The Operator would recreate MetalLB's workloads, so deleting them is no fix. */
+	if (check_has_two_operators(ck->f)) {
+		check_metallb_operator(ck);
+		return;
+	}
 	report_metallb(ck, FACT_DEPLOYMENTS);
 	report_metallb(ck, FACT_DAEMONSETS);
 	table_for_each (&ck->cluster->foreign, e)

@@ -336,8 +336,7 @@ bool check_has_two_operators(const struct facts *f)
 	return workload_find_ours(f, FACT_DEPLOYMENTS) || workload_find_ours(f, FACT_DAEMONSETS);
 }
 
-/* Reports the MetalLB Operator. Returns whether the other checks can still predict a migration. */
-static bool check_metallb_operator(struct checker *ck)
+bool check_metallb_operator(struct checker *ck)
 {
 	json_object *deployment = workload_find_metallb_operator(ck->f);
 

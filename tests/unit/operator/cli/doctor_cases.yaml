@@ -904,7 +904,7 @@ cases:
     findings: ["bad migration: OLM manages the MetalLB Operator"]
   - id: installed-over-the-metallb-operator
     facts: {deployments: {items: [*operators-controller, *metallb-operator]}}
-    findings: &two-operators ["bad migration: metallb-c was installed while the MetalLB Operator is running"]
+    findings: &two-operators ["bad metallb: metallb-c was installed while the MetalLB Operator is running"]
     fix: follow "Migrate from the MetalLB Operator" in the migration guide, from its first step
   - id: overwritten-by-the-metallb-operator
     facts:
