@@ -37,24 +37,23 @@ static const char *find_obstacle(json_object *speaker)
 }
 
 /*
- * Returns whether a change of the image has stalled: a speaker pod is not Ready, and a Ready pod
- * has another image. Only the last listed pod of each kind is compared. settings.speaker_only
- * misses this case, because a speaker that exits at once never reports its image in a
- * ConfigurationState.
+ * Returns whether a change of the image has stalled: MetalLB's speaker pods have different images,
+ * and at least one pod is not Ready. settings.speaker_only misses this case, because a speaker that
+ * exits at once never reports its image in a ConfigurationState.
  */
 static bool has_stalled(const struct facts *f)
 {
-	const char *image, *ready = NULL, *unready = NULL;
+	const char *image, *previous = NULL;
+	bool mixed = false, unready = false;
 
 	json_for_each (f->results[FACT_PODS].value, pod) {
 		if (workload_classify(pod, &image) != WORKLOAD_METALLB_SPEAKER)
 			continue;
-		if (json_true_condition(pod, "Ready"))
-			ready = image;
-		else
-			unready = image;
+		mixed |= previous && strcmp(previous, image) != 0;
+		unready |= !json_true_condition(pod, "Ready");
+		previous = image;
 	}
-	return ready && unready && strcmp(ready, unready) != 0;
+	return mixed && unready;
 }
 
 /*
@@ -102,6 +101,12 @@ void check_speaker_only(struct checker *ck)
 			     obstacle);
 	else if (replaced)
 		check_replaced(ck, review);
+	else if (*kube_json_str(review, "problem"))
+		check_report(ck, NOTE, NULL,
+			     "MetalLB's speakers can be replaced if you have "
+			     "applied " SPEAKER_ONLY_MANIFEST
+			     " for ServiceAccount %s; not checked: %s",
+			     kube_json_str(review, "account"), kube_json_str(review, "problem"));
 	else if (json_flag(review, "allowed"))
 		check_pass(ck, "MetalLB's speakers can be replaced");
 	else

@@ -1027,6 +1027,10 @@ cases:
             status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
       pods: {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}}]}
     findings: []
+  - id: speaker-only-without-a-permission-review
+    facts: *metallb-0-16
+    permissions: [{account: speaker, problem: forbidden}]
+    findings: ["note speaker-only: MetalLB's speakers can be replaced if you have applied metallb-c-speaker-only.yaml for ServiceAccount speaker; not checked: forbidden"]
   - id: speaker-only-needs-memberlist
     facts: &no-memberlist
       <<: *metallb-0-16
@@ -1039,6 +1043,7 @@ cases:
         items:
           - {metadata: {name: s1}, spec: {containers: *replaced}}
           - {metadata: {name: s2}, spec: {containers: [{image: metallb/speaker}]}, status: {conditions: [{type: Ready, status: "True"}]}}
+          - {metadata: {name: on-a-dead-node}, spec: {containers: [{image: metallb/speaker}]}}
     findings: ["bad speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
     fix: first restore MetalLB's image, because VIPs may be unreachable until then
   - id: speaker-only-excludes-the-sidecar
