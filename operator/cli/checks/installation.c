@@ -213,8 +213,12 @@ static void check_deployment(struct checker *ck, json_object *o, const char *com
 	json_object *failure = deployment_failure(o);
 
 	if (want == 0) {
+		/* MetalLB's controller has no leader election, so it must run only once. */
+		const char *replicas = facts_have_only_metallb(ck->f) ? "1" : "2";
+
 		check_report(ck, BAD, NULL, "the %s has spec.replicas: 0", component);
-		check_suggest(ck, "kubectl -n %s scale deployment %s --replicas=2", ns, name);
+		check_suggest(ck, "kubectl -n %s scale deployment %s --replicas=%s", ns, name,
+			      replicas);
 	} else if (deployment_is_paused(o)) {
 		check_report(ck, BAD, NULL, "the rollout of the %s is paused", component);
 		check_suggest(ck, "kubectl -n %s rollout resume deployment %s", ns, name);

@@ -1069,6 +1069,13 @@ cases:
     facts: *speaker-only
     permissions: &denied [{account: lb-speaker, allowed: false}]
     findings: ["bad speaker-only: ServiceAccount lb-speaker cannot watch pods"]
+  - id: speaker-only-without-a-controller
+    facts:
+      <<: *speaker-only
+      deployments: {items: [{metadata: {name: controller, namespace: ns}, spec: {replicas: 0, template: {spec: {containers: [{image: metallb/controller}]}}}}]}
+    permissions: [{account: speaker, allowed: true}]
+    findings: ["bad workloads: the controller has spec.replicas: 0"]
+    fix: kubectl -n ns scale deployment controller --replicas=1
   - id: speaker-only-has-been-undone
     facts: {<<: *metallb-0-16, configurationstates: {items: [{metadata: {name: speaker-n1, annotations: {metallb.io/speaker-image: other}}}]}}
     permissions: *denied
