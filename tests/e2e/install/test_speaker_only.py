@@ -129,6 +129,9 @@ def test_there_and_back(site):
         site.replace_one()
     with site.traffic("there"):
         site.replace_all()
+        (watch,) = re.findall(r"`(kubectl .* rollout status .*?)`", docs.section(PAGE, "Replace all speakers"))
+        site.run(watch)
+        assert len(site.nodes_with(site.image)) == len(site.cluster.nodes)
         site.wait_for(site.image)
     assert_quiet(site)
     site.assert_healthy()
