@@ -73,8 +73,10 @@ static void check_findings(json_object *row, const char *key, json_object *findi
 
 		if (strncmp(got, "ok ", 3) == 0)
 			continue;
-		/* Most cases abbreviate MetalLB's pod template, which then seems to lack
-		 * memberlist. */
+		/*
+		 * The migration cases omit memberlist's variables from MetalLB's pod template. That
+		 * causes a note about the speaker-only installation, which has its own cases.
+		 */
 		if (strstr(got, "note speaker-only") == got &&
 		    !strstr(kube_json_str(row, "id"), "speaker-only"))
 			continue;

@@ -193,7 +193,8 @@ static void test_renew_without_ca_key(void **state)
 	certs_fini(&c);
 }
 
-/* A clock that is behind finds nothing to replace, and a clock that is ahead issues nothing early.
+/*
+ * A clock that is behind finds nothing to replace, and a clock that is ahead issues nothing early.
  */
 static void test_wrong_clock(void **state)
 {
