@@ -99,9 +99,9 @@ enum pod_watch {
 
 /*
  * Sets the state of the watch of the speaker pods. While the watch is forbidden, the speaker works
- * with the pods that it has listed, but does not become ready. Only POD_WATCH_OK ends a denial,
- * because another error says nothing about the permission. A denial that lasts is reported as
- * PLAN_PODS_FORBIDDEN. Call after each plan_tick().
+ * with the pods that it has listed; in a pod of MetalLB's template, it does not become ready. Only
+ * POD_WATCH_OK ends a denial, because another error says nothing about the permission. A denial
+ * that lasts is reported as PLAN_PODS_FORBIDDEN. Call after each plan_tick().
  */
 void plan_set_pod_watch(struct plan *p, enum pod_watch state, usec_t now);
 

@@ -239,6 +239,21 @@ static void test_denied_pod_watch_stops_the_rollout(void **ctx)
 	lab_free(lab);
 }
 
+/* During a rollback to MetalLB's chart, our remaining pods have MetalLB's RBAC permissions. */
+static void test_denied_pod_watch_leaves_our_own_pod_ready(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	lab->opt.passwords_secret = "metallb-speaker-passwords";
+	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
+	run(lab, 60 * S);
+	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
+	assert_true(plan_stats(lab->plan).reports_pods_forbidden);
+	assert_true(plan_is_ready(lab->plan, lab->now));
+	lab_free(lab);
+}
+
 static void test_outage_neither_starts_nor_ends_a_denial_of_the_pod_watch(void **ctx)
 {
 	(void)ctx;
@@ -1362,6 +1377,7 @@ int main(void)
 		cmocka_unit_test(test_peer_edited_into_a_duplicate_stops_the_rollout),
 		cmocka_unit_test(test_session_not_restored),
 		cmocka_unit_test(test_denied_pod_watch_stops_the_rollout),
+		cmocka_unit_test(test_denied_pod_watch_leaves_our_own_pod_ready),
 		cmocka_unit_test(test_outage_neither_starts_nor_ends_a_denial_of_the_pod_watch),
 		cmocka_unit_test(test_short_denials_of_the_pod_watch_are_not_reported),
 		cmocka_unit_test(test_session_of_frr_k8s_not_restored),
