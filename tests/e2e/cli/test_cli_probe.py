@@ -409,9 +409,9 @@ def silence_without_node_ports(s):
     s.filter([s.client], "output", f"ip daddr {s.vip} drop")
 
 
-@fault("the router's ARP cache has it", "in a macvlan container", "an interface without IP forwarding")
+@fault("the router's ARP cache has it", "a macvlan container", "disabled IP forwarding")
 def stale_arp_entry(s):
-    """The client stands in for a router that ignores gratuitous ARP."""
+    """The client acts as a router that ignores gratuitous ARP."""
     s.client.ns.ip(f"neighbor replace {s.vip} lladdr 02:00:00:00:00:99 dev eth0 nud permanent")
     s.undo.callback(s.client.ns.run, ["ip", "neighbor", "delete", s.vip, "dev", "eth0"], check=False)
     return lambda: s.client.ns.ip(f"neighbor delete {s.vip} dev eth0")
