@@ -94,6 +94,13 @@ class Scene:
         change()
         self.lab.service("web", **service)
 
+    def move_pool(self, cidr):
+        """Gives the layer 2 pool another range, and waits until a node announces the Service's new VIP."""
+        self.patch("IPAddressPool", "pool", addresses=[cidr])
+        self.vip = cidr.partition("/")[0]
+        self.lab.wait(lambda: self.lab.addresses("web") == [self.vip], TIMEOUT, "the new VIP")
+        self.lab.wait(lambda: re.search(r"node \S+ reports announcing", self.why().stdout), TIMEOUT, "the announcement")
+
     def filter(self, machines, hook, rule, family="inet"):
         for machine in machines:
             text = f"table {family} fault {{ chain fault {{ type filter hook {hook} priority -300; {rule}; }}; }}\n"
@@ -346,8 +353,7 @@ def dead_link_still_routed(s):
 
 @fault("is in no node's subnet", NETWORK)
 def pool_in_no_subnet(s):
-    s.patch("IPAddressPool", "pool", addresses=["203.0.113.0/28"])
-    s.vip = "203.0.113.0"
+    s.move_pool("203.0.113.0/28")
 
 
 @fault("IPVS without strictARP on node1", outage=False, status=0)
@@ -369,8 +375,7 @@ def reverse_path_filter(s):
         s.undo.callback(node.ns.ip, "link del dmz0")
         node.ns.sysctls({"net.ipv4.conf.dmz0.rp_filter": 2})
     s.patch("L2Advertisement", "l2", interfaces=["dmz0"])
-    s.patch("IPAddressPool", "pool", addresses=["203.0.113.0/28"])
-    s.vip = "203.0.113.0"
+    s.move_pool("203.0.113.0/28")
 
 
 @fault(NETWORK, "arping")
