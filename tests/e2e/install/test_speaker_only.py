@@ -292,10 +292,17 @@ def test_unsupported_daemonset(site, case):
     with site.traffic(case):
         site.cluster.kubectl("-n", SYSTEM, "patch", "daemonset", "speaker", "-p", json.dumps(patch))
         expect_exits(site, "speaker")
-        assert in_log in log_of(site, wait_for_stall(site))
+        pod = wait_for_stall(site)
+        assert in_log in log_of(site, pod)
     status, output = site.plugin("doctor")
     assert status == 1 and f"speakers cannot be replaced until you {in_doctor}" in output and "first restore MetalLB's image" in output, output
-    assert site.plugin("status")[0] == 1
+
+    def status_names_the_pod():
+        status, output = site.plugin("status")
+        return status == 1 and f"pod {pod['metadata']['name']} " in output
+
+    # A pod that runs but is unready counts as starting for two minutes.
+    site.cluster.wait_for(status_names_the_pod, 150, "the pod in status", interval=3)
 
 
 def test_image_in_the_controller(site):
