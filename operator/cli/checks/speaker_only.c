@@ -7,6 +7,7 @@
 
 #include "metallb/keys.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/install/rollout.h"
 
 static bool has_setting(json_object *speaker, const char *flag, const char *variable)
 {
@@ -36,24 +37,34 @@ static const char *find_obstacle(json_object *speaker)
 	return NULL;
 }
 
+/* Returns whether one of the pod's containers has been restarted and is still not ready. */
+static bool is_failing(json_object *pod)
+{
+	json_object *container = pod_unready_container(pod);
+
+	return !*kube_meta_str(pod, "deletionTimestamp") && !json_flag(container, "ready") &&
+	       json_object_get_int64(kube_json_get(container, "restartCount")) > 0;
+}
+
 /*
  * Returns whether a change of the image has stalled: MetalLB's speaker pods have different images,
- * and at least one pod is not Ready. settings.speaker_only misses this case, because a speaker that
- * exits at once never reports its image in a ConfigurationState.
+ * and at least one pod is failing. An unready pod is not enough, because every upgrade of MetalLB
+ * has one. settings.speaker_only misses this case, because a speaker that exits at once never
+ * reports its image in a ConfigurationState.
  */
 static bool has_stalled(const struct facts *f)
 {
 	const char *image, *previous = NULL;
-	bool mixed = false, unready = false;
+	bool mixed = false, failing = false;
 
 	json_for_each (f->results[FACT_PODS].value, pod) {
 		if (workload_classify(pod, &image) != WORKLOAD_METALLB_SPEAKER)
 			continue;
 		mixed |= previous && strcmp(previous, image) != 0;
-		unready |= !json_true_condition(pod, "Ready");
+		failing |= is_failing(pod);
 		previous = image;
 	}
-	return mixed && unready;
+	return mixed && failing;
 }
 
 /*

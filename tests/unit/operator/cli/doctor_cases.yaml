@@ -1041,11 +1041,26 @@ cases:
       <<: *no-memberlist
       pods:
         items:
-          - {metadata: {name: s1}, spec: {containers: *replaced}}
+          - {metadata: {name: s1}, spec: {containers: *replaced}, status: &restarted {containerStatuses: [{ready: false, restartCount: 2}]}}
           - {metadata: {name: s2}, spec: {containers: [{image: metallb/speaker}]}, status: {conditions: [{type: Ready, status: "True"}]}}
           - {metadata: {name: on-a-dead-node}, spec: {containers: [{image: metallb/speaker}]}}
     findings: ["bad speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
     fix: first restore MetalLB's image, because VIPs may be unreachable until then
+  - id: speaker-only-ignores-an-upgrade-of-metallb
+    facts:
+      <<: *no-memberlist
+      pods:
+        items:
+          - metadata: {name: starting}
+            spec: {containers: [{image: "metallb/speaker:v0.16.1"}]}
+            status: {containerStatuses: [{ready: false, restartCount: 0}]}
+          - metadata: {name: terminating, deletionTimestamp: "2026-01-01T00:00:00Z"}
+            spec: &earlier-version {containers: [{image: "metallb/speaker:v0.16.0"}]}
+            status: *restarted
+          - metadata: {name: on-a-dead-node}
+            spec: *earlier-version
+            status: {containerStatuses: [{ready: true, restartCount: 1}]}
+    findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you enable memberlist"]
   - id: speaker-only-excludes-the-sidecar
     facts:
       <<: *metallb-0-16
