@@ -301,8 +301,10 @@ def test_unsupported_daemonset(site, case):
         status, output = site.plugin("status")
         return status == 1 and f"pod {pod['metadata']['name']} " in output
 
-    # A pod that runs but is unready counts as starting for two minutes.
-    site.cluster.wait_for(status_names_the_pod, 150, "the pod in status", interval=3)
+    if case == "0.15":  # The pod keeps running, and counts as starting for two minutes.
+        site.cluster.wait_for(status_names_the_pod, 150, "the pod in status", interval=3)
+    else:
+        assert status_names_the_pod()
 
 
 def test_image_in_the_controller(site):
