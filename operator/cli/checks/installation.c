@@ -22,6 +22,7 @@
 #define HANDOVER_TIME (10 * USEC_PER_SEC)
 
 #define FIX_EGRESS "check that NetworkPolicies let the pod reach the API server"
+#define FIX_IMAGE  "check the image name and the pull secret, or import the image on the node"
 #define FIX_OLD_SPEAKERS                                                                           \
 	"finish the rollout or roll back, and meanwhile delete the pod of any MetalLB speaker "    \
 	"that restarts; with Helm or Flux, an upgrade with speaker.updateStrategy.type=OnDelete "  \
@@ -64,8 +65,13 @@ static const char *waiting_reason(json_object *pod, const char **message)
 static void suggest_pod_command(struct checker *ck, json_object *pod, const char *reason)
 {
 	const char *name = kube_meta_str(pod, "name");
+	json_object *last = json_at(pod_unready_container(pod), "lastState", "terminated");
 
-	if (strcmp(reason, "CrashLoopBackOff") == 0)
+	/*
+	 * A container that exited cleanly was stopped by the kubelet, so the cause is in the pod's
+	 * Events and not in its log: a probe has failed, or the pod's new image cannot be pulled.
+	 */
+	if (strcmp(reason, "CrashLoopBackOff") == 0 && !json_is(last, "reason", "Completed"))
 		check_suggest(ck, "kubectl -n %s logs %s --previous", ck->f->ns, name);
 	else if (strcmp(reason, "Running") == 0)
 		check_suggest(ck, "kubectl -n %s logs %s", ck->f->ns, name);
@@ -162,8 +168,7 @@ static int64_t report_pods(struct checker *ck, json_object *workload, bool cover
 		    ++named > MAX_NAMES)
 			continue;
 		const char *reason = waiting_reason(pod, &message), *node = pod_target_node(pod);
-		const char *fix =
-			strstr(reason, "Image") ? "check the image name and the pull secret" : NULL;
+		const char *fix = strstr(reason, "Image") ? FIX_IMAGE : NULL;
 
 		if (!is_speaker && !workload_is_canary(ck->f, pod) &&
 		    strcmp(reason, "Running") == 0)

@@ -1406,6 +1406,17 @@ cases:
       - "pod speaker-1 on node n1 is not Ready: CrashLoopBackOff: back-off 5m0s"
       - "Fix: kubectl -n ns logs speaker-1 --previous"
       - "a/web (198.51.100.1) is not announced: no speaker is Ready"
+  - id: new-image-of-a-pod-is-missing
+    exit: 1
+    facts:
+      servicel2statuses: {items: [*by1]}
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 0}}]}
+      pods:
+        items:
+          - metadata: {name: speaker-1}
+            spec: {nodeName: n1, containers: *speaker-containers}
+            status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 0, reason: Completed}}}]}
+    names: ["Fix: kubectl -n ns describe pod speaker-1"]
   - id: node-died
     exit: 1
     facts:
@@ -1437,7 +1448,7 @@ cases:
       services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer}}]}
     names:
       - "pod controller-1 on node n2 is not Ready: ImagePullBackOff: not found"
-      - "Fix: check the image name and the pull secret"
+      - "Fix: check the image name and the pull secret, or import the image on the node"
   - id: no-leader
     exit: 1
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
