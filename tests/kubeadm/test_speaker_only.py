@@ -6,6 +6,7 @@ import pytest
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
 from tests.e2e.install.speaker_only import CHART, THEIRS, UPSTREAM, Site
+from tests.e2e.lab import SYSTEM
 from tests.support import crashes
 from tests.support.gossip.peers import build_mlpeer
 
@@ -25,6 +26,19 @@ def metallb_images(directory):
             images.pack_python(directory, THEIRS, speaker, {"/mlpeer": build_mlpeer()})]
 
 
+def assert_missing_image_is_diagnosed(site):
+    """The kubelet alternates between ErrImagePull and CrashLoopBackOff for a pod whose new image is missing."""
+    name = site.speakers()[site.env["NODE"]]["metadata"]["name"]
+    crashes.expect(name, *crashes.STOPPED)
+    site.cluster.kubectl("-n", SYSTEM, "set", "image", f"pod/{name}", "speaker=metallb-c:missing")
+    site.cluster.wait_for(lambda: f"pod {name} on node" in site.plugin("doctor")[1], 90, "doctor's finding", interval=2)
+    for command in "status", "doctor":
+        status, output = site.plugin(command)
+        assert status == 1 and f"describe pod {name}" in output, output
+    site.cluster.kubectl("-n", SYSTEM, "delete", "pod", name)
+    site.wait_for(THEIRS)
+
+
 def test_there_and_back(admin):
     cluster = admin.cluster
     for archive in metallb_images(admin.home):
@@ -38,6 +52,7 @@ def test_there_and_back(admin):
     site.env |= {"IMAGE": "metallb-c", "VERSION": admin.release.version}
     with site.installed("nginx:stable"):
         site.prepare()
+        assert_missing_image_is_diagnosed(site)
         crashes.expect(site.speakers()[site.env["NODE"]]["metadata"]["name"], *crashes.STOPPED)  # The kubelet restarts it with the new image.
         with site.traffic("one pod"):
             site.replace_one()

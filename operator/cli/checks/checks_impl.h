@@ -30,6 +30,8 @@
 
 /* Checks that the installation's pods are Ready, and that no rollout is stalled. */
 void check_workloads(struct checker *ck);
+/* Reports the pods of a Deployment or DaemonSet that have failed to start, each with its fix. */
+void check_report_failed_pods(struct checker *ck, json_object *workload);
 
 /* Reports the rollout conditions of the MetalLB resource. */
 void check_rollout(struct checker *ck);

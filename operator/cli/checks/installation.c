@@ -184,6 +184,11 @@ static int64_t report_pods(struct checker *ck, json_object *workload, bool cover
 	return n;
 }
 
+void check_report_failed_pods(struct checker *ck, json_object *workload)
+{
+	report_pods(ck, workload, true);
+}
+
 /* Reports why the workload lacks pods, if an Event has the cause. Returns whether it does. */
 static bool report_create_failure(struct checker *ck, json_object *o, const char *component)
 {

@@ -102,6 +102,12 @@ void check_speaker_only(struct checker *ck)
 		check_report_missing(ck, FACT_PODS);
 	if (ck->f->results[FACT_CONFIG_STATES].error)
 		check_report_missing(ck, FACT_CONFIG_STATES);
+	/*
+	 * doctor skips check_workloads() until one of our speakers has reported, which never
+	 * happens if the first pod cannot pull our image.
+	 */
+	if (!obstacle && !replaced)
+		check_report_failed_pods(ck, speaker);
 	if (obstacle && (replaced || has_stalled(ck->f)))
 		check_report(
 			ck, BAD,

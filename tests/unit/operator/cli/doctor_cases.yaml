@@ -1025,12 +1025,33 @@ cases:
                         - &bind-address {name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
                         - &ml-labels {name: METALLB_ML_LABELS, value: app=metallb}
             status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
-      pods: {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}}]}
+      pods: {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}, status: {conditions: [{type: Ready, status: "True"}]}}]}
     findings: []
   - id: speaker-only-without-a-permission-review
     facts: *metallb-0-16
     permissions: [{account: speaker, problem: forbidden}]
     findings: ["note speaker-only: MetalLB's speakers can be replaced if you have applied metallb-c-speaker-only.yaml for ServiceAccount speaker; not checked: forbidden"]
+  - id: speaker-only-with-a-missing-image
+    facts:
+      <<: *metallb-0-16
+      pods:
+        items:
+          - metadata: {name: s1}
+            spec: {nodeName: n1, containers: *replaced}
+            status: {containerStatuses: [{state: {waiting: {reason: ErrImagePull, message: not found}}}]}
+    findings: ["bad speaker-only: pod s1 on node n1 is not Ready: ErrImagePull: not found"]
+  - id: speaker-only-ignores-a-restart-of-metallb
+    facts:
+      <<: *metallb-0-16
+      pods:
+        items:
+          - metadata: {name: starting, creationTimestamp: "2026-01-01T00:00:00Z"}
+            spec: {nodeName: n1, containers: *replaced}
+            status: {phase: Pending, containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
+          - metadata: {name: terminating, deletionTimestamp: "2026-01-01T00:00:00Z"}
+            spec: {nodeName: n2, containers: *replaced}
+            status: {phase: Running, containerStatuses: [{ready: false}]}
+    findings: []
   - id: speaker-only-needs-memberlist
     facts: &no-memberlist
       <<: *metallb-0-16
