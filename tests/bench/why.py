@@ -31,6 +31,7 @@ def unrelated(lab, count, with_vips):
     """Returns {etcd key: object} for copies of the Service "web"."""
     web, namespace, objects = lab.get("web"), lab.namespace, {}
     (slice_,) = lab.api.list("EndpointSlice", namespace, labelSelector="kubernetes.io/service-name=web")
+    slice_ |= {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice"}  # A list of a built-in kind omits them.
     (status,) = lab.api.list("ServiceL2Status", SYSTEM, labelSelector="metallb.io/service-name=web")
     for number in range(count):
         name, cluster_ip = f"s{number}", str(ipaddress.ip_address("10.96.1.0") + number)
@@ -77,7 +78,9 @@ def main():
         lab.backend("web", replicas=3)
         lab.service("web", allocateLoadBalancerNodePorts=False)
         lab.service("pending", {"metallb.io/address-pool": "none"})
-        lab.wait(lambda: lab.api.list("ServiceL2Status", SYSTEM) and lab.get("pending")["status"].get("conditions"), 60, "both Services")
+        # A speaker creates the object first, and then writes its status.
+        lab.wait(lambda: any("status" in item for item in lab.api.list("ServiceL2Status", SYSTEM)), 60, "the announcement")
+        lab.wait(lambda: lab.get("pending")["status"].get("conditions"), 60, "the pending Service's condition")
         cluster.control_plane.stop_controllers()
         for node in cluster.nodes:
             node.kill()
