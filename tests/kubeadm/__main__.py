@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from tests.support import evidence
+from tests.support import crashes, evidence
 
 from .cluster import KubeadmCluster, unavailable
 
@@ -55,4 +55,7 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except crashes.Crash as exits:
+        sys.exit(f"The cluster is removed. These exits count as crashes, unless your commands caused them:\n{exits}")
