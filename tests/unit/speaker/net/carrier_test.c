@@ -10,8 +10,11 @@
 #include <cmocka.h>
 
 #include <ev.h>
+#include <sched.h>
+#include <unistd.h>
 
 #include "metallb/buf.h"
+#include "metallb/xalloc.h"
 #include "speaker/net/netlink.h"
 #include "tests/unit/support/netns.h"
 
@@ -42,15 +45,39 @@ static void expect_calls(struct ev_loop *loop, struct observer *o, const char *c
 	buf_clear(&o->seen);
 }
 
+/*
+ * Creates the veth links up1 and up2, with their peers in another namespace. When a link goes down,
+ * the kernel reports its peer's carrier loss asynchronously. If the watcher saw the peers, that
+ * report could arrive in a later batch and cause an extra call.
+ *
+ * Returns a file descriptor for the peers' namespace. Closing it deletes the links.
+ */
+static int veths_create(void)
+{
+	int node = namespace_open();
+	_cleanup_free_ char *create =
+		xasprintf("for i in 1 2; do ip link add tor$i up type veth peer name up$i "
+			  "netns /proc/self/fd/%d; done",
+			  node);
+
+	assert_int_equal(unshare(CLONE_NEWNET), 0);
+	shell(create);
+	int peers = namespace_open();
+
+	namespace_enter(node);
+	close(node);
+	shell(SET_UP("up1") SET_UP("up2"));
+	return peers;
+}
+
 static void test_batch_hides_no_carrier_loss(void **state)
 {
 	struct ev_loop *loop = ev_loop_new(0);
 	struct observer o = {links_new(NULL, NULL)};
 	struct netlink *netlink;
+	int peers_namespace = veths_create();
 
 	(void)state;
-	shell("for i in 1 2; do ip link add up$i up type veth peer name tor$i; "
-	      "ip link set tor$i up; done\n" WAIT_UP("up1") WAIT_UP("up2"));
 	assert_int_equal(netlink_new(loop, o.links, on_change, &o, &netlink), 0);
 	expect_calls(loop, &o, SET_DOWN("up1") SET_UP("up1"), "12");
 
@@ -62,6 +89,7 @@ static void test_batch_hides_no_carrier_loss(void **state)
 	links_free(o.links);
 	buf_fini(&o.seen);
 	ev_loop_destroy(loop);
+	close(peers_namespace);
 }
 
 int main(void)
