@@ -252,6 +252,12 @@ def roll_back(site, title):
     def controller_is_ready():
         return any(pod_ready(pod) and "metallb/controller" in str(pod["spec"]) for pod in site.cluster.pods(SYSTEM))
 
+    def changes():
+        changed = site.installation() ^ site.original
+        if not site.admin.prefix:  # kubectl leaves unbound roles and ServiceAccounts.
+            changed = {item for item in changed if not item.startswith(("role.", "clusterrole.", "serviceaccount/"))}
+        return changed
+
     with site.traffic(title, local_gap=45):  # shorter than the start of frr-k8s's webhook
         site.admin.roll_back(site.check_first_node)
         site.wait_for(THEIRS)
@@ -259,9 +265,8 @@ def roll_back(site, title):
         site.admin.finish_rollback()
     site.cluster.wait_for(controller_is_ready, 60, "MetalLB's controller")
     assert not [secret for secret in site.cluster.api.list("Secret", SYSTEM) if secret["metadata"]["name"].endswith("-keys")]
-    changed = site.installation() ^ site.original
-    if not site.admin.prefix:  # kubectl leaves unbound roles and ServiceAccounts.
-        changed = {item for item in changed if not item.startswith(("role.", "clusterrole.", "serviceaccount/"))}
-    assert not changed, changed
+    with contextlib.suppress(TimeoutError):  # The assertion below names the objects.
+        site.cluster.wait_for(lambda: not changes(), 120, "the garbage collector", interval=1)
+    assert not changes(), changes()
     if site.admin.old.has_controller:
         site.assert_usable()

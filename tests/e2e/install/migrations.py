@@ -280,12 +280,27 @@ class Kubectl(Admin):
         self.follow(TO_MANIFESTS, 4, 5)
 
 
+def wait_for_garbage_collector(cluster):
+    """Waits until the garbage collector watches MetalLB resources, which can take a minute after their CRD is created.
+
+    If the CRD is deleted sooner than that, the collector misses the resource's deletion, and deletes its dependents late, if at all.
+    A foreground deletion ends only when the collector has seen it.
+    """
+    cluster.api.create({"apiVersion": "metallb.io/v1beta1", "kind": "MetalLB", "metadata": {"name": "probe", "namespace": "default"}})
+    cluster.kubectl("delete", "metallb", "probe", "-n", "default", "--cascade=foreground", "--wait=false")
+    cluster.wait_for(lambda: not cluster.get("MetalLB", "probe", "default"), 180, "the garbage collector to watch MetalLB resources", interval=1)
+
+
 class ManifestWithGitOps(Kubectl):
     def install(self):
         namespace = yaml.safe_load((chart.ROOT / "config/default/namespace.yaml").read_text())
         self.sync([namespace, *(obj for obj in chart.objects((self.directory / OLD_MANIFEST).read_text()) if obj["kind"] != "Namespace")])
 
     revert = install
+
+    def prepare(self):
+        super().prepare()
+        wait_for_garbage_collector(self.cluster)  # The rollback prunes the CRD.
 
     def apply(self):
         self.follow("Migrate with GitOps")
