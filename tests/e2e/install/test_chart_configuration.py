@@ -480,8 +480,10 @@ def sync(cluster, objects, previous=()):
     for dry_run in "server", "none":
         cluster.kubectl("apply", "--server-side", "--force-conflicts", "--field-manager=gitops", f"--dry-run={dry_run}", "-f", "-", stdin=text)
     for kind, name in chart.by_name(previous).keys() - chart.by_name(objects).keys():
-        # After a 404, kubectl would wait forever for the deletion of an object that the operator has created meanwhile.
-        cluster.kubectl("-n", SYSTEM, "delete", kind, name, "--ignore-not-found", "--wait=false")
+        target = "-n", SYSTEM, kind, name, "--ignore-not-found"
+        # A tool prunes only what it applied, not an object of the same name that the operator has created since.
+        if "gitops" in cluster.kubectl("get", *target, "-o", "jsonpath={.metadata.managedFields[*].manager}").split():
+            cluster.kubectl("delete", *target, "--wait=false")
 
 
 @pytest.mark.parametrize("source", ["chart", "manifests"])
