@@ -6,18 +6,18 @@ import statistics
 
 Row = collections.namedtuple("Row", "scenario unit in_readme title")
 
-ROLLOUTS = "in two rollouts of a pod with a preStop hook and `externalTrafficPolicy: Local`"
+ROLLOUTS = "in two rollouts of a pod with a preStop hook, behind a layer 2 Service with `externalTrafficPolicy: Local`"
 ROWS = {
     "failover": Row("failover", "s", True, "Time to move a layer 2 VIP after its node's link fails"),
     "allocation": Row("allocation", "s", True, "Time to assign IPs to 1,000 Services"),
     "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods to assign those IPs"),
-    "burst_cpu": Row("burst", "s", True, "CPU time per node to advertise 1,000 new Services with BGP"),
+    "burst_cpu": Row("burst", "s", True, "CPU time of each node's speaker to advertise 1,000 new Services with BGP"),
     "burst_duration": Row("burst", "s", False, "Time until the last of those routes, at 20 new Services per second"),
-    "burst_memory": Row("burst", "MiB", True, "Memory per node with 1,000 BGP Services"),
-    "crowd_memory": Row("crowd", "MiB", True, "Memory per node in a cluster with 3,000 ClusterIP Services"),
-    "crowd_cpu": Row("crowd", "s", False, "CPU time per node to start in that cluster"),
+    "burst_memory": Row("burst", "MiB", True, "Memory of each node's speaker with 1,000 BGP Services"),
+    "crowd_memory": Row("crowd", "MiB", True, "Memory of each node's speaker in a cluster with 3,000 ClusterIP Services"),
+    "crowd_cpu": Row("crowd", "s", False, "CPU time of each node's speaker to start in that cluster"),
     "idle_memory": Row("idle", "MiB", True, "Memory of the whole installation on three idle nodes"),
-    "idle_speaker_cpu": Row("idle", "ms", False, "CPU time per second of an idle node"),
+    "idle_speaker_cpu": Row("idle", "ms", False, "CPU time per second of an idle speaker"),
     "hook_requests": Row("rollout", "", True, f"Requests that fail or take over 1 s, out of about 600, {ROLLOUTS}"),
     "hook_downloads": Row("rollout", "", True, f"Broken 8 s downloads, out of about 50, {ROLLOUTS}"),
     "hook_requests_total": Row("rollout", "", False, "All requests in those rollouts"),
