@@ -14,9 +14,9 @@
  *                    ICMP echo request. Unless another peer has just acknowledged a packet, the
  *                    other neighbors are asked for a reply too; see contact_check().
  *    450 ms   3T/4   Makes the peer Suspect. The peer keeps its VIPs. This node publishes a
- *                    "vote", which makes the nodes that are not its neighbors poll the peer too.
- *    500 ms          Considers itself cut off, at the latest, if no peer has acknowledged the
- *                    last three requests. It then mutes its links before it takes any VIP.
+ *                    "vote", so that nodes other than the peer's neighbors poll the peer too.
+ *    500 ms          Considers itself cut off if no peer has acknowledged any packet since 350 ms
+ *                    (usually already at 450 ms). It then mutes its links before it takes any VIP.
  *    600 ms   T      Times out, and changes the peer's state:
  *                    - to GossipOnly if its speaker has replied to GOSSIP_ACKS_MIN gossip pings;
  *                    - otherwise to Restarting if any ping or echo request has had a reply;

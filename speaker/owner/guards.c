@@ -230,9 +230,9 @@ static bool is_proxying_for_choice(const struct owner_update *u)
 }
 
 /*
- * Reports whether a peer replies on behalf of the last owner. Claims in other states do not count.
- * The VIP is unclaimed despite such a claim only if a proxy's claim outranks it, and the outranked
- * node will then withdraw its claim.
+ * Reports whether a peer replies on behalf of the last owner, that is, has a claim in the state
+ * Proxy. Other claims are ignored: if an unclaimed VIP has one, a proxy's claim has outranked it,
+ * and the outranked node is about to withdraw it.
  */
 static bool is_peer_proxying(const struct vip *v)
 {
