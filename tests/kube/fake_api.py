@@ -172,9 +172,9 @@ class Balancer:
 
 
 class FakeApi:
-    def __init__(self, pki=None, port=0, version=100, frontend_options=()):
+    def __init__(self, pki=None, port=0, version=100, objects=(), frontend_options=()):
         has_frontend = "KUBE_HTTP2" in os.environ
-        self.objects = {}
+        self.objects = dict(objects)
         self.version = version
         self.script = []
         self.requests = []  # (time, method, path, query)
@@ -208,6 +208,10 @@ class FakeApi:
         for connection in self.connections:
             with contextlib.suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
+
+    def restarted(self):
+        """Returns a new server with the port and the objects of this one, which must be closed."""
+        return FakeApi(port=self.port, version=self.version, objects=self.objects)
 
     def put(self, name, **fields):
         """Creates or updates an object and emits a watch event."""

@@ -4,7 +4,7 @@ import pathlib
 import threading
 import time
 
-from fake_api import FakeApi, Step, status
+from fake_api import Step, status
 
 
 def start(api, probe, *names):
@@ -269,15 +269,18 @@ def test_unserved_kind_is_reported(api, probe):
 
 
 def test_watch_recovers_after_server_restart(api, probe):
-    p = start(api, probe, "a")
+    """A relist follows the outage, and deletes only the object that the server no longer has."""
+    p = start(api, probe, "stays", "goes")
     api.close()
-    p.wait("state watch services:")
-    restarted = FakeApi(port=api.port, version=api.version)
+    assert p.wait("connect to").startswith("state watch services:")
+    api.remove("goes", quietly=True)
+    restarted = api.restarted()
     try:
-        restarted.put("b")
-        p.wait("add ns/b", timeout=20)
-        assert "state ok" in p.seen or p.wait("state ok")
-        assert not any(line.startswith("delete") for line in p.stop())
+        p.wait("state ok", timeout=20)
+        p.wait("delete ns/goes")
+        restarted.put("new")
+        p.wait("add ns/new")
+        assert [line for line in p.stop() if line.startswith("delete")] == ["delete ns/goes"]
     finally:
         restarted.close()
 
@@ -289,7 +292,7 @@ def test_first_reconnect_resets_backoff_of_other_watches(api, probe):
         p.wait("synced 0")
     api.close()
     time.sleep(12)  # let each watch's backoff grow to up to 10 s
-    restarted = FakeApi(port=api.port, version=api.version)
+    restarted = api.restarted()
     try:
         start = time.monotonic()
         for _ in kinds:
