@@ -8,6 +8,10 @@
 #include "lib/config/build.h"
 #include "metallb/passwords.h"
 
+#define CONTROL_ERROR                                                                              \
+	"contains a line break or another control character, which the frr-k8s backends do not "   \
+	"allow"
+
 static bool parse_address(struct build *b, const struct bgppeer *p, const char *field,
 			  const char *text, struct ip *out)
 {
@@ -23,12 +27,37 @@ static bool parse_addresses(struct build *b, const struct bgppeer *p, struct con
 	       parse_address(b, p, "spec.sourceAddress", p->source_address, &out->source_address);
 }
 
+/*
+ * Returns whether the backend is frr-k8s and the text has a C0 or C1 control character. frr-k8s
+ * copies text into FRR's configuration without escaping it, so a line break would start a command.
+ */
+static bool is_unsafe(const struct build *b, const char *text)
+{
+	if (b->opt->backend != BACKEND_FRR_K8S)
+		return false;
+	for (const uint8_t *c = (const uint8_t *)text; *c; c++)
+		if (*c < 0x20 || *c == 0x7f || (*c == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f))
+			return true;
+	return false;
+}
+
+static bool check_text(struct build *b, const struct bgppeer *p, const char *field,
+		       const char *text)
+{
+	return !is_unsafe(b, text) || build_reject_strict(b, &p->obj, field, CONTROL_ERROR);
+}
+
+static bool check_name(struct build *b, const struct bgppeer *p, const char *field,
+		       const char *name)
+{
+	return check_text(b, p, field, name) && check_name_length(b, &p->obj, field, name);
+}
+
 static bool check_names(struct build *b, const struct bgppeer *p)
 {
-	return check_name_length(b, &p->obj, "spec.interface", p->interface) &&
-	       check_name_length(b, &p->obj, "spec.vrf", p->vrf) &&
-	       check_name_length(b, &p->obj, "spec.passwordSecret.namespace",
-				 p->password_secret_namespace);
+	return check_name(b, p, "spec.interface", p->interface) &&
+	       check_name(b, p, "spec.vrf", p->vrf) &&
+	       check_name(b, p, "spec.passwordSecret.namespace", p->password_secret_namespace);
 }
 
 /* If only one of holdTime and keepaliveTime is set, derives the other at a ratio of 3:1. */
@@ -57,7 +86,8 @@ static bool check_values(struct build *b, const struct bgppeer *p, const struct 
 /*
  * Returns a copy of a BGP password. For the FRR backend, trims surrounding whitespace, as FRR's
  * configuration parser does under MetalLB. For the native backend, keeps such whitespace and
- * records a warning.
+ * records a warning. For frr-k8s, trims only the end: frr-k8s may read the Secret itself, so a
+ * leading line break must be left for is_unsafe() to find.
  */
 static const char *copy_password(struct build *b, const struct bgppeer *p, const char *field,
 				 const char *password)
@@ -70,6 +100,8 @@ static const char *copy_password(struct build *b, const struct bgppeer *p, const
 		len--;
 	if (b->opt->backend == BACKEND_FRR && len > 0)
 		return arena_strndup(b->arena, start, len);
+	if (b->opt->backend == BACKEND_FRR_K8S && len > 0)
+		return arena_strndup(b->arena, password, (size_t)(start - password) + len);
 	if (b->opt->backend == BACKEND_NATIVE && len != strlen(password))
 		build_warn(b, &p->obj, field,
 			   "the password starts or ends with a space or newline, which the native "
@@ -104,6 +136,10 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 						   "the password in Secret %s is empty", name);
 		out->password = copy_password(b, p, field, (const char *)item->value);
 		out->password_from_secret = true;
+		if (is_unsafe(b, out->password))
+			return build_reject_strict(b, &p->obj, field,
+						   "the password in Secret %s " CONTROL_ERROR,
+						   name);
 		return check_values(b, p, out);
 	}
 	return build_reject(b, &p->obj, field, "Secret %s has no key \"password\"", name);
@@ -169,7 +205,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
 	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) || !check_names(b, p) ||
-	    !check_values(b, p, out) ||
+	    !check_text(b, p, "spec.password", out->password) || !check_values(b, p, out) ||
 	    !check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||
 	    !check_references(b, p, out))
 		return false;

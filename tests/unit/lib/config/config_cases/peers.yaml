@@ -188,6 +188,38 @@ config: |
   peer b interface=x password=<p>
   peer c interface=x password=< >
 ---
+name: the built-in BGP keeps a control character in a password
+options: {backend: native}
+objects:
+  peer a: {myASN: 1, peerASN: 2, interface: x, password: "p\tw"}
+config: "peer a interface=x password=<p\tw>\n"
+---
+name: frr-k8s gets no control character, and a password may end with the newline from echo
+options: {backend: frr-k8s}
+objects:
+  secret echo: {type: kubernetes.io/basic-auth, data: {password: cAo=}}
+  secret first: {type: kubernetes.io/basic-auth, data: {password: CmV4aXQ=}}
+  peer a: &peer {myASN: 1, peerASN: 2, interface: a, password: "p\u00a3\r\n"}
+  peer b: {<<: *peer, interface: b, password: "", passwordSecret: {name: echo}}
+  peer c: {<<: *peer, password: "p\n exit"}
+  peer d: {<<: *peer, password: "p\x7f"}
+  peer e: {<<: *peer, password: "\n"}
+  peer f: {<<: *peer, password: "", passwordSecret: {name: first}}
+  peer g: {<<: *peer, interface: "x\rexit"}
+  peer h: {<<: *peer, vrf: "red\u0085"}
+  peer i: {<<: *peer, password: "", passwordSecret: {name: echo, namespace: "ns\n"}}
+findings: |
+  strict peer c spec.password contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer d spec.password contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer e spec.password contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer f spec.passwordSecret the password in Secret first contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer g spec.interface contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer h spec.vrf contains a line break or another control character, which the frr-k8s backends do not allow
+  strict peer i spec.passwordSecret.namespace contains a line break or another control character, which the frr-k8s backends do not allow
+config: |
+  peer a interface=a password=<p£>
+  peer b interface=b password=<p> secret=echo fromSecret
+---
 name: the restrictions of frr-k8s; a rejected peer blocks nothing
 options: {backend: frr-k8s}
 objects:
