@@ -25,7 +25,11 @@ struct http_call;
 /* Low-priority requests stay queued while at least this many requests are in flight. */
 #define HTTP_LOW_PRIORITY_MAX 8
 #define HTTP_CONNECT_TIMEOUT  (10 * USEC_PER_SEC)
-/* After http_fail_fast(), a connection fails if the peer is silent for this long. */
+/*
+ * After http_fail_fast(), the kernel fails a connection whose data or keepalives stay
+ * unacknowledged for this long. An HTTP/2 PING restarts that timeout, so a dead peer can take twice
+ * as long.
+ */
 #define HTTP_FAIL_FAST_TIMEOUT (4 * USEC_PER_SEC)
 
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
@@ -96,8 +100,8 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *options, 
  */
 struct http *http_free(struct http *h);
 /*
- * Makes new connections fail after 4 s without a reply from the server's kernel instead of 25 s,
- * and after 1 s without a reply to the SYN. For programs that retry every request.
+ * Makes new connections fail after 4 to 8 s without a reply from the server's kernel instead of at
+ * least 25 s, and after 1 s without a reply to the SYN. For programs that retry every request.
  */
 void http_fail_fast(struct http *h);
 /*
