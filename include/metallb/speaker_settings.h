@@ -16,6 +16,10 @@
 #define PORT_BGP              179
 #define PORT_UNPRIVILEGED_MIN 1024 /* Binding a lower port needs NET_BIND_SERVICE. */
 
+/* If gossip uses the default heartbeat port, heartbeats use the alternate port. */
+#define HEARTBEAT_DEFAULT_PORT   7947
+#define HEARTBEAT_ALTERNATE_PORT 7949 /* 7948 is used by flow forwarding */
+
 enum setting_type {
 	SETTING_BOOL,
 	SETTING_PORT,         /* 0, an unprivileged port or, for the BGP listener, PORT_BGP */

@@ -19,8 +19,6 @@
 #include "operator/install/render_impl.h"
 #include "operator/secrets/gossip_keys.h"
 
-#define HEARTBEAT_ALTERNATE_PORT 7949 /* 7948 is used by flow forwarding */
-
 struct json_object *render_at(struct json_object *o, const char *path)
 {
 	while (*path) {
@@ -214,7 +212,8 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 
 /*
  * Sets the speaker's heartbeat port. If none is configured and gossip uses the default heartbeat
- * port, selects HEARTBEAT_ALTERNATE_PORT.
+ * port, selects HEARTBEAT_ALTERNATE_PORT. The speaker would do so too, but the pod must declare the
+ * port, and the API server rejects a duplicate.
  */
 static void set_heartbeat_port(struct json_object *container_spec, const struct metallb *m,
 			       int64_t gossip)

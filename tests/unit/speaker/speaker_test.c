@@ -56,7 +56,6 @@ static void test_options(void **state)
 	assert_int_equal(o.backend, BACKEND_FRR);
 	assert_int_equal(o.refresh_interval, 180 * USEC_PER_SEC);
 	assert_int_equal(o.graceful_shutdown_time, 5 * USEC_PER_SEC);
-	assert_int_equal(o.heartbeat_port, 7947);
 	assert_int_equal(o.heartbeat_timeout, 600 * USEC_PER_MSEC);
 	assert_string_equal(o.daemonset, "speaker");
 	assert_true(parse(&o, no_env, &err, "--node-name=a", "--ignore-exclude-lb",
@@ -68,6 +67,31 @@ static void test_options(void **state)
 	assert_true(parse(&o, pod_env, &err, "--host=192.0.2.1,2001:db8::1", NULL, NULL));
 	assert_true(parse(&o, no_env, &err, "-h", NULL, NULL));
 	assert_true(o.help);
+}
+
+static void test_heartbeats_avoid_the_gossip_port(void **state)
+{
+	static const struct {
+		const char *gossip, *heartbeats;
+		int expected;
+	} cases[] = {
+		{"--ml-bindport=", NULL, 7947},
+		{"--ml-bindport=7946", NULL, 7947},
+		{"--ml-bindport=7947", NULL, 7949},
+		{"--ml-bindport=07947", NULL, 7949},
+		{"--ml-bindport=7947", "--heartbeat-port=7947", 7949},
+		{"--ml-bindport=7947", "--heartbeat-port=8000", 8000},
+		{"--ml-bindport=7947", "--heartbeat-port=0", 0},
+	};
+	struct speaker_options o;
+	struct err err;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		assert_true(parse(&o, no_env, &err, "--node-name=a", cases[i].gossip,
+				  cases[i].heartbeats));
+		assert_int_equal(o.heartbeat_port, cases[i].expected);
+	}
 }
 
 static const char *variables; /* the names of the variables that listed_env() sets */
@@ -312,6 +336,7 @@ int main(void)
 		cmocka_unit_test(test_readiness),
 		cmocka_unit_test(test_readiness_handover),
 		cmocka_unit_test(test_options),
+		cmocka_unit_test(test_heartbeats_avoid_the_gossip_port),
 		cmocka_unit_test(test_invalid_options),
 		cmocka_unit_test(test_unsupported_pods_of_metallb),
 		cmocka_unit_test(test_metallb_and_unknown_options),
