@@ -57,7 +57,7 @@ static const struct check_spec {
 	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS),
 	 .uses = SETTINGS | READS(CONFIG_STATES), .during = NO_SPEAKERS | METALLB},
 	{"bgp-sessions", check_sessions, .needs = READS(PEERS) | READS(SESSIONS),
-	 .uses = CONFIG | HEALTH, .during = METALLB},
+	 .uses = CONFIG | HEALTH | READS(DAEMONSETS), .during = METALLB},
 	{"announced", check_announced, .needs = ANNOUNCEMENTS,
 	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS), .during = METALLB},
 	{"services", check_services, .needs = READS(SERVICES),

@@ -399,9 +399,26 @@ static size_t report_down(struct checker *ck, const struct down_session *down, s
 	return n;
 }
 
+/* This is only a note, because frr-k8s works without its BGPSessionStates. */
+static void report_unchecked(struct checker *ck, const struct bgp_session_status *status)
+{
+	const char *ns = ck->cluster->settings.frr_k8s_namespace;
+	const char *why = ck->f->results[FACT_FRR_SESSIONS].error;
+
+	if (!ns || strcmp(status->state, SESSION_NOT_CHECKED) != 0)
+		return;
+	if (!why)
+		why = arena_printf(ck->cluster->arena,
+				   "no Ready frr-k8s pod in namespace %s reports it", ns);
+	check_report_on(ck,
+			ABOUT(.peer = status->peer, .node = status->node, .label = status->node),
+			NOTE, NULL, "BGPPeer %s: session not checked on {}: %s", status->peer, why);
+}
+
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
+	size_t n_up = table_count(&cl->established);
 
 	for (size_t i = 0; i < cl->n_sessions;)
 		i += report_down(ck, &cl->sessions[i], cl->n_sessions - i);
@@ -409,6 +426,8 @@ void check_sessions(struct checker *ck)
 		check_bfd(ck, e->value);
 		check_graceful_restart(ck, e->value);
 	}
+	table_for_each (&cl->reported, e)
+		report_unchecked(ck, e->value);
 	/*
 	 * report_graceful_restart() recommends enableGracefulRestart and bfdProfile. With native
 	 * BGP, MetalLB's webhook rejects both, so omit the note while only MetalLB's workloads
@@ -416,12 +435,10 @@ void check_sessions(struct checker *ck)
 	 */
 	if (!facts_have_only_metallb(ck->f))
 		report_graceful_restart(ck);
-	if (cl->n_sessions > 0)
+	if (cl->n_sessions > 0 || n_up < table_count(&cl->reported))
 		return;
-	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)
-		check_report(ck, NOTE, NULL, "not checked: frr-k8s runs the sessions");
-	else if (cl->n_up > 0)
-		check_pass(ck, "every session is up (sessions: %zu)", cl->n_up);
+	if (n_up > 0)
+		check_pass(ck, "every session is up (sessions: %zu)", n_up);
 	else
 		check_pass(ck, "no speaker reports a session that is down (BGPPeers: %zu)",
 			   json_count(ck->f->results[FACT_PEERS].value));

@@ -377,6 +377,7 @@ struct cluster *cluster_free(struct cluster *cl)
 	config_free(cl->config);
 	doc_lists_fini(&cl->lists);
 	docs_fini(&cl->docs);
+	free(cl->all_sessions);
 	free(cl->sessions);
 	arena_free(cl->arena);
 	return NULL;

@@ -49,6 +49,9 @@ struct cluster_service {
 	bool has_warning;        /* likewise, if the worst finding is a warning */
 };
 
+/* The state of a session that frr-k8s should have, but whose BGPSessionState is unavailable. */
+#define SESSION_NOT_CHECKED "NotChecked"
+
 /* A BGP session that is not up. */
 struct down_session {
 	const char *peer, *node, *error;
@@ -84,10 +87,12 @@ struct cluster {
 	struct cluster_service *services; /* our LoadBalancer Services, sorted */
 	size_t n_services;
 	size_t n_unannounced;
-	struct table by_key;           /* "namespace/name" -> struct cluster_service */
+	struct table by_key; /* "namespace/name" -> struct cluster_service */
+	/* The BGPSessions, followed by their equivalents for the sessions that frr-k8s runs. */
+	const struct bgp_session_status **all_sessions;
+	size_t n_all_sessions, cap_all_sessions;
 	struct down_session *sessions; /* sorted by peer, error and node */
 	size_t n_sessions, cap_sessions;
-	size_t n_up;              /* number of Established BGPSessions */
 	struct table established; /* "PEER NODE" -> struct bgp_session_status */
 	struct table reported;    /* like `established`, for sessions in any state */
 	struct table down;        /* "PEER NODE" -> struct down_session */
@@ -131,7 +136,7 @@ bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_servi
 
 /* Returns an array of the *n valid objects of a kind, owned by `cl`. */
 const void *cluster_list(const struct cluster *cl, enum api_kind kind, size_t *n);
-/* Loads the BGP session states into the members from cl->sessions to cl->peer_errors. */
+/* Loads the BGP session states into the members from cl->all_sessions to cl->peer_errors. */
 void cluster_load_sessions(struct cluster *cl);
 
 /* Returns whether the object list that `fact` identifies was read without truncation. */

@@ -13,6 +13,8 @@
 
 static const struct kube_resource frr_configurations = {
 	"frrk8s.metallb.io", "v1beta1", "frrconfigurations", "FRRConfiguration", true};
+static const struct kube_resource frr_sessions = {"frrk8s.metallb.io", "v1beta1",
+						  "bgpsessionstates", "BGPSessionState", true};
 
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
@@ -58,6 +60,7 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_CONFIGMAPS] = {"configmaps", FACTS_MIGRATION, &kube_configmaps, OURS},
 	[FACT_LEGACY_CONFIG] = {"legacy-config", FACTS_STATUS, &kube_configmaps, OURS, "config"},
 	[FACT_FRR_CONFIGURATIONS] = {"frrconfigurations", FACTS_FRR_K8S, &frr_configurations},
+	[FACT_FRR_SESSIONS] = {"bgpsessionstates", FACTS_STATUS, &frr_sessions},
 	[FACT_PASSWORDS] = {"passwords", FACTS_MIGRATION, &kube_secrets, OURS, NULL,
 			    "type=" PASSWORDS_TYPE},
 	[FACT_SECRETS] = {"secrets", FACTS_SECRETS, &kube_secrets, OURS},

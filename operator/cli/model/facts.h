@@ -51,6 +51,7 @@ enum fact {
 	FACT_CONFIGMAPS,
 	FACT_LEGACY_CONFIG, /* the ConfigMap of MetalLB v0.9 to v0.12, under its default name */
 	FACT_FRR_CONFIGURATIONS, /* in all namespaces */
+	FACT_FRR_SESSIONS,       /* frr-k8s's BGPSessionStates, in all namespaces */
 	FACT_PASSWORDS,          /* Secrets of type basic-auth */
 	FACT_SECRETS,
 	FACT_PROBE, /* the connections of `why --probe`; see why/probe.h */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the nodes on which MetalLB's speaker or frr-k8s may announce VIPs. No status object shows
- * this: frr-k8s writes none, and MetalLB's speakers can lose their RBAC permissions in a
- * migration. No I/O.
+ * this: frr-k8s writes none for a Service, and MetalLB's speakers can lose their RBAC permissions
+ * in a migration. No I/O.
  */
 #include <string.h>
 

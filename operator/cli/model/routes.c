@@ -40,9 +40,7 @@ static struct blocker find_blocker(const struct cluster *cl, const char *peer, c
 		return (struct blocker){
 			error,
 			"enable the address family on the router and on the nodes' interfaces"};
-	/*
-	 * With frr-k8s, there is no BGPSession, but a speaker reports a failed write for each peer.
-	 */
+	/* With frr-k8s, a speaker reports a failed write for each peer. */
 	if (unwritten)
 		return (struct blocker){
 			kube_json_str(unwritten, "message"),

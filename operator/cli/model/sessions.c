@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads BGP session states from BGPSession objects, and the speakers' errors about BGPPeers.
+ * Reads BGP session states from BGPSessions and from frr-k8s's BGPSessionStates, and the speakers'
+ * errors about BGPPeers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,7 @@ static int session_cmp(const void *pa, const void *pb)
 	return c ? c : strcmp(a->node, b->node);
 }
 
-static void session_add(struct cluster *cl, const struct bgp_session_status *status)
+static void down_session_add(struct cluster *cl, const struct bgp_session_status *status)
 {
 	char *error = arena_strdup(cl->arena,
 				   *status->last_error ? status->last_error : "not connected yet");
@@ -106,28 +107,133 @@ static void load_peer_errors(struct cluster *cl)
 	}
 }
 
+static void session_add(struct cluster *cl, const struct bgp_session_status *status)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", status->peer, status->node);
+	bool retained =
+		cl->retains[API_BFDPROFILE] || cluster_is_retained(cl, API_BGPPEER, status->peer);
+
+	ARRAY_GROW(cl->all_sessions, cl->n_all_sessions, cl->cap_all_sessions);
+	cl->all_sessions[cl->n_all_sessions++] = status;
+	if ((!retained && !selects_node(cl, status->peer, status->node)) ||
+	    !cluster_reports_sessions(cl, status->node))
+		return;
+	table_set(&cl->reported, key, (void *)(uintptr_t)status);
+	if (strcmp(status->state, BGP_SESSION_ESTABLISHED) == 0)
+		table_set(&cl->established, key, (void *)(uintptr_t)status);
+	else if (strcmp(status->state, SESSION_NOT_CHECKED) != 0)
+		down_session_add(cl, status);
+}
+
+/* ---- frr-k8s ---- */
+
+/*
+ * Returns the neighbor as a BGPSessionState names it, in the syntax of a label value: an interface,
+ * an IPv4 address, or an expanded IPv6 address with hyphens.
+ */
+static const char *frr_neighbor(struct arena *a, const struct config_peer *peer)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	const uint8_t *b = peer->address.b;
+
+	if (*peer->interface)
+		return peer->interface;
+	if (peer->address.family == IP_V4)
+		return arena_strdup(a, ip_format(&peer->address, (char[IP_STR_MAX]){0}));
+	for (size_t i = 0; i < 16; i += 2)
+		buf_printf(&text, "%s%02x%02x", i ? "-" : "", b[i], b[i + 1]);
+	return arena_strdup(a, buf_str(&text));
+}
+
+/* Adds the node's session with the peer. `states` is the index of load_frr_sessions(). */
+static void frr_session_add(struct cluster *cl, const struct table *states,
+			    const struct config_peer *peer, const char *node)
+{
+	struct bgp_session_status *status = arena_alloc(cl->arena, sizeof(*status));
+	_cleanup_free_ char *key = xasprintf("%s %s %s", node, frr_neighbor(cl->arena, peer),
+					     strcmp(peer->vrf, "default") == 0 ? "" : peer->vrf);
+	json_object *found = table_find(states, key);
+	const char *state = kube_json_str(found, "bgpStatus");
+	char address[IP_STR_MAX];
+
+	*status = (struct bgp_session_status){
+		.node = node,
+		.peer = peer->name,
+		.address = arena_strdup(cl->arena, ip_format(&peer->address, address)),
+		.vrf = peer->vrf,
+		.state = *state ? state : SESSION_NOT_CHECKED,
+		.reason = "",
+		.duplicate_of = "",
+		.bfd_state = "",
+		.last_error = "",
+		.ipv4_error = "",
+		.ipv6_error = "",
+	};
+	if (*state && strcmp(state, BGP_SESSION_ESTABLISHED) != 0) {
+		status->state = BGP_SESSION_DOWN;
+		/* By default, frr-k8s polls FRR every two minutes. */
+		status->last_error = arena_printf(
+			cl->arena, "frr-k8s reports the state %s, which can be two minutes old",
+			state);
+	}
+	if (*state && *peer->bfd_profile)
+		status->bfd_state =
+			json_is(found, "bfdStatus", "Up") ? BGP_BFD_STATE_UP : BGP_BFD_STATE_DOWN;
+	session_add(cl, status);
+}
+
+/*
+ * Adds a session for each BGPPeer and each of its nodes. frr-k8s also reports the sessions of other
+ * FRRConfigurations, which are ignored.
+ */
+static void load_frr_sessions(struct cluster *cl)
+{
+	_cleanup_(table_fini) struct table states = {0};  /* "NODE NEIGHBOR VRF" -> status */
+	_cleanup_(table_fini) struct table unready = {0}; /* pods, by name */
+
+	json_for_each (cl->f->results[FACT_PODS].value, pod)
+		if (!json_true_condition(pod, "Ready"))
+			table_set(&unready, kube_meta_str(pod, "name"), pod);
+	json_for_each (cl->f->results[FACT_FRR_SESSIONS].value, o) {
+		json_object *status = kube_json_get(o, "status");
+		json_object *owner = json_item(json_at(o, "metadata", "ownerReferences"), 0);
+		_cleanup_free_ char *key =
+			xasprintf("%s %s %s", kube_json_str(status, "node"),
+				  kube_json_str(status, "peer"), kube_json_str(status, "vrf"));
+
+		/* A state keeps its last value when the pod that writes it stops. */
+		if (owner && table_find(&unready, kube_json_str(owner, "name")))
+			continue;
+		/* frr-k8s reads the FRRConfigurations of its own namespace only. */
+		if (status &&
+		    strcmp(kube_meta_str(o, "namespace"), cl->settings.frr_k8s_namespace) == 0)
+			table_set(&states, key, status);
+	}
+	for (size_t i = 0; i < cl->config->n_peers; i++)
+		for (size_t k = 0; k < cl->n_nodes; k++) {
+			const struct config_peer *peer = &cl->config->peers[i];
+			const char *node = cl->nodes[k]->obj.meta.name;
+			_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node);
+
+			/* While the backend changes, a node can still have a BGPSession. */
+			if (selects_node(cl, peer->name, node) &&
+			    cluster_reports_sessions(cl, node) && !table_find(&cl->reported, key))
+				frr_session_add(cl, &states, peer, node);
+		}
+}
+
+/* ---- all sessions ---- */
+
 void cluster_load_sessions(struct cluster *cl)
 {
 	size_t n;
 	const struct bgp_session_status *const *all = cluster_list(cl, API_BGPSESSION, &n);
 
 	load_peer_errors(cl);
-	for (size_t i = 0; i < n; i++) {
-		const struct bgp_session_status *status = all[i];
-		_cleanup_free_ char *key = xasprintf("%s %s", status->peer, status->node);
-		bool retained = cl->retains[API_BFDPROFILE] ||
-				cluster_is_retained(cl, API_BGPPEER, status->peer);
-
-		if ((!retained && !selects_node(cl, status->peer, status->node)) ||
-		    !cluster_reports_sessions(cl, status->node))
-			continue;
-		table_set(&cl->reported, key, (void *)(uintptr_t)status);
-		if (strcmp(status->state, BGP_SESSION_ESTABLISHED) == 0) {
-			if (!table_set(&cl->established, key, (void *)(uintptr_t)status))
-				cl->n_up++;
-		} else
-			session_add(cl, status);
-	}
+	for (size_t i = 0; i < n; i++)
+		session_add(cl, all[i]);
+	if (cl->settings.frr_k8s_namespace)
+		load_frr_sessions(cl);
 	if (cl->n_sessions > 1)
 		qsort(cl->sessions, cl->n_sessions, sizeof(*cl->sessions), session_cmp);
 	for (size_t i = 0; i < cl->n_sessions; i++)

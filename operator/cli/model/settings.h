@@ -14,6 +14,8 @@ struct cluster_settings {
 	const char *lb_class;   /* "" selects Services without a class */
 	bool lb_class_is_known; /* false if the class is "" only because of a read error */
 	enum bgp_backend backend;
+	/* The namespace of the frr-k8s that the running speakers use; NULL with another backend. */
+	const char *frr_k8s_namespace;
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
 	bool data_plane, mark_pods_not_ready, node_checks;

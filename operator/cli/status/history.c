@@ -240,7 +240,8 @@ static void update_sessions(struct move_history *m, const struct cluster *cl)
 	table_for_each (&m->down, e) {
 		if (table_find(&cl->down, e->key))
 			continue;
-		record_session(m, cl->f->now, e->key, true, "");
+		if (table_find(&cl->established, e->key))
+			record_session(m, cl->f->now, e->key, true, "");
 		table_del(&m->down, e->key);
 	}
 }

@@ -73,26 +73,24 @@ static json_object *pools_json(const struct cluster *cl)
 	return list;
 }
 
-/* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
+/* Lists the BGP sessions. The state is Unknown if the node has no Ready speaker to update it. */
 static json_object *sessions_json(const struct cluster *cl)
 {
-	static const char *const members[] = {
-		"peer", "node", "address", "vrf", "state", "lastTransitionTime", "lastError"};
-	json_object *from = cl->f->results[FACT_SESSIONS].value, *list = json_new("[]");
+	json_object *list = json_new("[]");
+	char since[32];
 
-	json_for_each (from, item) {
-		json_object *status = kube_json_get(item, "status");
+	for (size_t i = 0; i < cl->n_all_sessions; i++) {
+		const struct bgp_session_status *s = cl->all_sessions[i];
 
 		/* A speaker can write any text as the name, which starts a line of the output. */
-		if (!config_find_peer(cl->config, kube_json_str(status, "peer")))
+		if (!config_find_peer(cl->config, s->peer))
 			continue;
-		json_object *o = json_new("{}");
-
-		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
-			json_set(o, "{%s?:%s}", members[k], kube_json_str(status, members[k]));
-		if (!cluster_reports_sessions(cl, kube_json_str(status, "node")))
-			json_set(o, "{'state':'Unknown'}");
-		json_append(list, "%p", o);
+		json_append(list,
+			    "{'peer':%s, 'node'?:%s, 'address'?:%s, 'vrf'?:%s, 'state'?:%s, "
+			    "'lastTransitionTime'?:%s, 'lastError'?:%s}",
+			    s->peer, s->node, s->address, s->vrf,
+			    cluster_reports_sessions(cl, s->node) ? s->state : BGP_SESSION_UNKNOWN,
+			    s->since ? clock_format_rfc3339(s->since, since) : "", s->last_error);
 	}
 	return list;
 }
@@ -129,7 +127,10 @@ static json_object *nodes_json(const struct cluster *cl)
 	return list;
 }
 
-/* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
+/*
+ * Returns [{node, up, error}] for the nodes that should have a session with the peer. "up" is null
+ * if nothing reports the session's state.
+ */
 static json_object *peer_sessions_json(const struct cluster *cl, const struct config_peer *peer)
 {
 	json_object *list = json_new("[]");
@@ -137,7 +138,9 @@ static json_object *peer_sessions_json(const struct cluster *cl, const struct co
 	for (size_t i = 0; i < cl->n_nodes; i++) {
 		const struct meta *node = &cl->nodes[i]->obj.meta;
 		const struct reported_health *health = cluster_health_node(&cl->health, node->name);
-		const struct down_session *down;
+		_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node->name);
+		const struct down_session *down = table_find(&cl->down, key);
+		bool is_known = down || table_find(&cl->established, key);
 
 		if (!announce_peer_selects_node(peer, &node->labels))
 			continue;
@@ -146,9 +149,8 @@ static json_object *peer_sessions_json(const struct cluster *cl, const struct co
 				    json_boolean(false), "the speaker does not reply");
 		if (!cluster_reports_sessions(cl, node->name))
 			continue;
-		down = cluster_find_down_session(cl, peer->name, node->name);
 		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", node->name,
-			    json_boolean(!down), down ? down->error : NULL);
+			    is_known ? json_boolean(!down) : NULL, down ? down->error : NULL);
 	}
 	return list;
 }

@@ -27,6 +27,17 @@ static size_t number(json_object *o, const char *key)
 	return (size_t)json_object_get_int64(kube_json_get(o, key));
 }
 
+/* Returns the number of Services or sessions in `list` that have this state. */
+static size_t count(json_object *list, const char *state)
+{
+	size_t n = 0;
+
+	json_for_each (list, item)
+		if (json_is(item, "state", state))
+			n++;
+	return n;
+}
+
 static void add_age(const char *since, usec_t now, struct buf *out)
 {
 	static const struct {
@@ -164,12 +175,17 @@ static void add_pools(json_object *list, const struct status_style *style, struc
  */
 static void add_sessions(json_object *list, struct buf *out)
 {
-	size_t n = json_count(list), up = 0;
+	size_t n = json_count(list), up = count(list, BGP_SESSION_ESTABLISHED);
+	size_t unchecked = count(list, SESSION_NOT_CHECKED);
 
-	for (size_t i = 0; i < n; i++)
-		if (json_is(json_item(list, i), "state", "Established"))
-			up++;
-	if (n > 0)
+	if (n == 0)
+		return;
+	if (unchecked == n)
+		buf_printf(out, "BGP       %zu sessions not checked\n", n);
+	else if (unchecked > 0)
+		buf_printf(out, "BGP       %zu of %zu sessions up, %zu not checked\n", up, n,
+			   unchecked);
+	else
 		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
 }
 
@@ -467,16 +483,6 @@ static void add_table(json_object *services, usec_t now, struct buf *out)
 				make_row(service, now, &rows[n++]);
 		}
 	add_rows(rows, n, out);
-}
-
-static size_t count(json_object *services, const char *state)
-{
-	size_t n = 0;
-
-	json_for_each (services, service)
-		if (has_state(service, state))
-			n++;
-	return n;
 }
 
 static void add_without_pod(json_object *services, const struct status_style *style,

@@ -5,9 +5,11 @@ frr-k8s itself does not run. The tests install its CRD, including the defaults, 
 """
 
 import base64
+import pathlib
 
 import pytest
 
+from tests.cluster.kube import ApiError
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
     MY_ASN, POOL4, POOL6, host_prefix, paths, peer, router_fixture, serve, set_backend, statuses,
 )
@@ -229,6 +231,49 @@ def test_ignored_attributes_are_named_and_not_shown_as_sent(crd_installed, lab):
     lab.wait(lambda: len(statuses(lab)) == 3, 30, "the routes")
     output = cli(lab.cluster, "why", f"{lab.namespace}/web")[1]
     assert "/32" in output and "asPathPrepend 3" not in output and "localPref 200" not in output, output
+
+
+def test_plugin_reports_the_session_states(crd_installed, lab):
+    """The states are written here, in the form that frr-k8s 0.0.25 gives them."""
+    crd, why = pathlib.Path(__file__).with_name("bgpsessionstates.yaml"), ["why", f"{lab.namespace}/web"]
+
+    def report(state):
+        lab.cluster.apply(*({"apiVersion": "frrk8s.metallb.io/v1beta1", "kind": "BGPSessionState", "metadata": {"name": node.name, "namespace": SYSTEM},
+                             "status": {"node": node.name, "peer": "192.0.2.1", "bgpStatus": state, "bfdStatus": "N/A"}} for node in lab.cluster.nodes))
+
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack")
+    wait_output(lab, ["status"], 0, "BGP 3 sessions not checked", "3 nodes to BGP peer tor")
+    wait_output(lab, why, 0, "BGPPeer tor: session not checked on node1, node2, node3")
+    lab.cluster.kubectl("apply", "-f", crd)
+    try:
+        lab.cluster.kubectl("wait", "--for=condition=Established", "-f", crd)
+        report("Active")
+        assert lab.cluster.kubectl("get", "bgpsessionstates", "-A").count(SYSTEM) == 3
+        for command in ["status"], ["doctor"], why:
+            wait_output(lab, command, 1, "BGPPeer tor: session down on node1, node2, node3: frr-k8s reports the state Active", "is not announced")
+        report("Established")
+        wait_output(lab, ["status"], 0, "BGP 3 of 3 sessions up")
+        wait_output(lab, why, 0, "/32 to tor from node1, node2, node3")
+    finally:
+        lab.cluster.kubectl("delete", "-f", crd)
+
+
+def test_line_breaks_reach_no_frrconfiguration(crd_installed, lab):
+    """The webhook rejects them in a BGPPeer, and the speakers in its Secret."""
+    for field in "password", "vrf":
+        with pytest.raises(ApiError, match=f"BGPPeer {SYSTEM}/tor: spec.{field}: contains a line break"):
+            peer(lab, "192.0.2.1", **{field: "x\n exit"})
+    lab.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "broken", "namespace": SYSTEM},
+                    "type": "kubernetes.io/basic-auth", "stringData": {"password": "x\n exit"}})
+    try:
+        peer(lab, "192.0.2.1", passwordSecret={"name": "broken"})
+        wait_output(lab, ["status"], 1, "speaker-node1, speaker-node2, speaker-node3 report: BGPPeer tor: ",
+                    "spec.passwordSecret: the password in Secret broken contains a line break")
+        lab.custom("BGPPeer", "other", {"myASN": MY_ASN, "peerASN": 65000, "peerAddress": "192.0.2.2"}, "v1beta2")
+        assert {neighbor_of(spec)["address"] for spec in wait_specs(lab, bool, "the objects").values()} == {"192.0.2.2"}
+    finally:
+        lab.api.delete("Secret", "broken", SYSTEM)
 
 
 def test_external_namespace_and_another_backend(crd_installed, lab, router):

@@ -126,6 +126,15 @@ def test_a_failure_stands_out_among_warnings_without_color(dark):
     assert symbols == ('"!"', "none")
 
 
+def test_unchecked_session_is_neither_up_nor_down():
+    model = fake_cluster.model(3, 3)
+    model["peers"] = [{"name": "tor", "address": "192.0.2.1", "asn": 64513,
+                       "sessions": [{"node": node["name"], "up": None} for node in model["nodes"]]}]
+    with page_with(model) as browser:
+        browser.wait("document.getElementById('network').innerText.includes('3 of 3 sessions not checked')")
+        assert browser.run("[...document.querySelectorAll('#network .dots i')].map((dot) => dot.className)") == ["unchecked"] * 3
+
+
 def test_unknown_node_state_is_shown():
     model = fake_cluster.model(4, 3)
     model["nodes"][0]["health"] = {"state": "Fenced", "failed": False}

@@ -28,6 +28,7 @@ TESTED_ELSEWHERE = (
     "kubectl metallb wait",  # test_chart_cluster.py
     "kubectl drain",  # tests/kubeadm/test_install.py
     "kubectl uncordon",  # tests/kubeadm/test_install.py
+    "kubectl get bgpsessionstates",  # needs the CRD; see test_bgp_frrk8s.py
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
     "kubectl -n metallb-system exec",  # the node agent has no exec; see test_cli_status.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py

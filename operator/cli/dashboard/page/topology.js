@@ -32,6 +32,8 @@ function matches(service, query) {
 
 // ---- network ----
 
+const sessionState = ({ up }) => (up === null ? "unchecked" : up ? "up" : "down");
+
 function drawNetwork(state, services) {
   const layer2 = services.filter(isLayer2).length, peers = state.peers ?? [];
   const lan = layer2 > 0 || (peers.length === 0 && !state.allocationOnly) ? [{ name: "", count: layer2 }] : [];
@@ -41,15 +43,16 @@ function drawNetwork(state, services) {
         element("div", { class: "note" }, `${count(peer.count, "Service")} by ARP and NDP`));
       return;
     }
-    const down = peer.sessions.filter((session) => !session.up);
+    const having = (state) => peer.sessions.filter((session) => sessionState(session) === state);
+    const down = having("down"), unchecked = having("unchecked"), total = count(peer.sessions.length, "session");
     card.classList.toggle("out", down.length > 0);
     card.replaceChildren(
       element("div", { class: "title" }, element("b", { title: peer.name }, peer.name), element("span", { class: "note" }, peer.asn ? `AS ${peer.asn}` : "")),
       element("div", { class: "note" }, peer.address),
       element("div", { class: down.length ? "note bad" : "note" },
-        down.length ? `${down.length} of ${count(peer.sessions.length, "session")} down` : `${count(peer.sessions.length, "session")} up`),
+        down.length ? `${down.length} of ${total} down` : unchecked.length ? `${unchecked.length} of ${total} not checked` : `${total} up`),
       element("div", { class: "dots" }, peer.sessions.map((session) =>
-        element("i", { class: session.up ? null : "down", title: `${session.node}: ${session.up ? "up" : session.error}` }))));
+        element("i", { class: sessionState(session), title: `${session.node}: ${session.up ? "up" : session.error ?? "not checked"}` }))));
   });
 }
 
@@ -209,7 +212,7 @@ function routerLinks(few, emphasis) {
   if (lan && few) for (const node of owners) links.push([lan, child("nodes", node), `lan ${emphasis(node)}`]);
   for (const peer of rendered.peers)
     for (const session of peer.sessions)
-      if (few || !session.up) links.push([child("network", peer.name), child("nodes", session.node), `${session.up ? "bgp" : "down"} ${emphasis(session.node)}`]);
+      if (few || session.up === false) links.push([child("network", peer.name), child("nodes", session.node), `${sessionState(session)} ${emphasis(session.node)}`]);
   return links;
 }
 

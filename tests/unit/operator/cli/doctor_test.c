@@ -379,6 +379,10 @@ static void check_without(json_object *doc, json_object *row, json_object *befor
 
 		if (!words_contain("bad warning", severity) || has_finding(after, check, severity))
 			continue;
+		/* Without frr-k8s's states, a note says so, and the exit status is 0. */
+		if (fact == FACT_FRR_SESSIONS && !has_finding(after, "bgp-sessions", "ok") &&
+		    strstr(json_object_get_string(after), "session not checked"))
+			continue;
 		if (checks_are_complete(after) || has_finding(after, check, "ok"))
 			fail_msg("%s without %s: hidden: %s", id, label,
 				 kube_json_str(finding, "message"));
@@ -473,9 +477,10 @@ static void test_commands_can_be_pasted(void **state)
 
 /* The facts that a tenant, a speaker or a kubelet can write. */
 static const enum fact untrusted[] = {
-	FACT_SERVICES, FACT_SLICES,        FACT_EVENTS,     FACT_SERVICE_EVENTS,
-	FACT_PODS,     FACT_NODES,         FACT_L2STATUSES, FACT_BGPSTATUSES,
-	FACT_SESSIONS, FACT_CONFIG_STATES, FACT_VIP,        FACT_FRR_CONFIGURATIONS};
+	FACT_SERVICES,    FACT_SLICES,        FACT_EVENTS,     FACT_SERVICE_EVENTS,
+	FACT_PODS,        FACT_NODES,         FACT_L2STATUSES, FACT_BGPSTATUSES,
+	FACT_SESSIONS,    FACT_CONFIG_STATES, FACT_VIP,        FACT_FRR_CONFIGURATIONS,
+	FACT_FRR_SESSIONS};
 
 /* Adds the strings of `value` that occur in `text` to `found`. */
 static void find_strings(json_object *value, const char *text, struct table *found)
@@ -682,6 +687,28 @@ static void test_moves(void **state)
 	move_history_free(m);
 	facts_fini(&f);
 	json_object_put(doc);
+}
+
+/* The dashboard calls a session up only if it is reported as established. */
+static void test_unreported_session_is_not_up(void **state)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f =
+		read_facts(kube_json_get(doc, "base"), json_find(kube_json_get(doc, "cases"), "id",
+								 "frr-k8s-sessions-are-down"));
+	struct move_history *m = move_history_new();
+
+	(void)state;
+	json_object_put(status_build(&f, m));
+	json_set(f.results[FACT_FRR_SESSIONS].value, "{'items':[]}");
+	_cleanup_(json_putp) json_object *status = status_build(&f, m);
+	json_object *peer = json_item(kube_json_get(status, "peers"), 0);
+
+	assert_string_equal(json_object_to_json_string_ext(kube_json_get(peer, "sessions"), 0),
+			    "[{\"node\":\"n1\",\"up\":null},{\"node\":\"n2\",\"up\":null}]");
+	json_for_each (kube_json_get(status, "moves"), move)
+		assert_false(json_flag(move, "up"));
+	move_history_free(m);
 }
 
 #define MANY_SERVICES 1000
@@ -950,6 +977,7 @@ int main(void)
 		cmocka_unit_test(test_no_injection_into_remedies),
 		cmocka_unit_test(test_message_cannot_pose_as_remedy),
 		cmocka_unit_test(test_moves),
+		cmocka_unit_test(test_unreported_session_is_not_up),
 		cmocka_unit_test(test_rebalance),
 		cmocka_unit_test(test_rbac_permissions),
 		cmocka_unit_test(test_helm_release_names),

@@ -2000,10 +2000,10 @@ cases:
     facts: &unwritten
       <<: *bgp
       bgpsessions: {items: []}
-      daemonsets:
+      daemonsets: &with-frr-k8s
         items:
           - <<: *speakers
-            spec: {template: {spec: {containers: [{command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], env: &frr-k8s-env [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
       configurationstates:
         items:
           - &unwritten1
@@ -2013,6 +2013,7 @@ cases:
             status: {result: Invalid, health: {node: n2, state: Up}, errors: *write-errors}
     contains: NOT ANNOUNCED
     why:
+      - "note bgp-sessions: BGPPeer tor: session not checked"
       - note bgp-sessions
       - "bad announced: a/web (198.51.100.1) is not announced: no IPv4 route is sent to BGPPeer tor: rejected"
       - bad configuration
@@ -2020,7 +2021,119 @@ cases:
     exit: 1
     facts: {<<: *unwritten, configurationstates: {items: [*unwritten1]}}
     contains: n2 to BGP peer tor
-    why: [note bgp-sessions, warning configuration]
+    why: ["note bgp-sessions: BGPPeer tor: session not checked", note bgp-sessions, warning configuration]
+  - id: frr-k8s-sessions-are-up
+    exit: 0
+    facts: &frr-k8s-up
+      <<: *bgp
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, enableGracefulRestart: true}}]}
+      bgpsessions: {items: []}
+      daemonsets: *with-frr-k8s
+      bgpsessionstates:
+        items:
+          - &up1 {metadata: {namespace: ns}, status: {node: n1, peer: 192.0.2.1, bgpStatus: Established, bfdStatus: N/A}}
+          - &up2 {metadata: {namespace: ns}, status: {node: n2, peer: 192.0.2.1, bgpStatus: Established, bfdStatus: N/A}}
+    contains: "BGP       2 of 2 sessions up\n"
+    why: []
+  - id: frr-k8s-sessions-are-down
+    exit: 1
+    facts:
+      <<: *frr-k8s-up
+      bgpsessionstates:
+        items:
+          - &down1 {metadata: {namespace: ns}, status: {node: n1, peer: 192.0.2.1, bgpStatus: Active}}
+          - {metadata: {namespace: ns}, status: {node: n2, peer: 192.0.2.1, bgpStatus: Active}}
+    contains: NOT ANNOUNCED
+    why: ["bad bgp-sessions: BGPPeer tor: session down on n1, n2: frr-k8s reports the state Active", bad announced]
+  - id: one-frr-k8s-session-is-down
+    exit: 1
+    facts: {<<: *frr-k8s-up, bgpsessionstates: {items: [*down1, *up2]}}
+    contains: n2 to BGP peer tor
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n1: "]
+  - id: frr-k8s-has-other-sessions
+    exit: 0
+    facts:
+      <<: *frr-k8s-up
+      bgpsessionstates:
+        items:
+          - *up1
+          - *up2
+          - {metadata: {namespace: ns}, status: {node: n1, peer: 192.0.2.10, bgpStatus: Active}}
+          - {metadata: {namespace: ns}, status: {node: n1, peer: 192.0.2.1, vrf: red, bgpStatus: Active}}
+          - {metadata: {namespace: ns}, status: {node: n3, peer: 192.0.2.1, bgpStatus: Active}}
+          - {<<: *down1, metadata: {namespace: tenant}}
+    contains: "BGP       2 of 2 sessions up\n"
+  - id: frr-k8s-has-another-session-on-an-unselected-node
+    exit: 0
+    facts:
+      <<: *frr-k8s-up
+      nodes: {items: [*n1, {<<: *n2, metadata: {name: n2, labels: {rack: b}}}]}
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, nodeSelectors: [{matchLabels: {rack: b}}]}}]}
+      bgpsessionstates: {items: [*down1, *up2]}
+    contains: "BGP       1 of 1 sessions up\n"
+  - id: frr-k8s-sessions-with-a-built-in-backend
+    exit: 0
+    facts: {<<: *bgp, bgpsessions: {items: []}, bgpsessionstates: {items: [*down1]}}
+    contains: 2 nodes to BGP peer tor
+  - id: frr-k8s-in-another-namespace-with-ipv6-an-interface-and-vrfs
+    exit: 0
+    facts:
+      <<: *frr-k8s-up
+      daemonsets: {items: [{<<: *speakers, spec: {template: {spec: {containers: [{command: [/speaker], args: [--frrk8s-namespace=frr], env: *frr-k8s-env}]}}}}]}
+      pods: {items: [*speaker1]}
+      bgppeers:
+        items:
+          - {metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, vrf: red}}
+          - {metadata: {name: six, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: "2001:DB8::a"}}
+          - {metadata: {name: link, namespace: ns}, spec: {myASN: 1, peerASN: 2, interface: eth1}}
+          - {metadata: {name: main, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.2, vrf: default}}
+      bgpsessionstates:
+        items:
+          - {metadata: {namespace: frr}, status: {node: n1, peer: 192.0.2.1, vrf: red, bgpStatus: Established}}
+          - {metadata: {namespace: frr}, status: {node: n1, peer: 2001-0db8-0000-0000-0000-0000-0000-000a, bgpStatus: Established}}
+          - {metadata: {namespace: frr}, status: {node: n1, peer: eth1, bgpStatus: Established}}
+          - {metadata: {namespace: frr}, status: {node: n1, peer: 192.0.2.2, bgpStatus: Established}}
+    contains: "BGP       4 of 4 sessions up\n"
+  - id: frr-k8s-reports-bfd-as-down
+    exit: 0
+    facts:
+      <<: *frr-k8s-up
+      bfdprofiles: {items: [{metadata: {name: fast, namespace: ns}, spec: {}}]}
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, bfdProfile: fast, enableGracefulRestart: true}}]}
+      bgpsessionstates:
+        items:
+          - {metadata: {namespace: ns}, status: {node: n1, peer: 192.0.2.1, bgpStatus: Established, bfdStatus: Down}}
+          - {metadata: {namespace: ns}, status: {node: n2, peer: 192.0.2.1, bgpStatus: Established, bfdStatus: Up}}
+    why: ["warning bgp-sessions: BGPPeer tor: BGP is up, but BFD is not, on n1: "]
+  - id: frr-k8s-reports-only-one-node
+    exit: 0
+    facts: {<<: *frr-k8s-up, bgpsessionstates: {items: [*up1, {metadata: {namespace: ns}, status: {node: n2, peer: 192.0.2.1}}]}}
+    contains: "BGP       1 of 2 sessions up, 1 not checked\n"
+    why: ["note bgp-sessions: BGPPeer tor: session not checked on n2: no Ready frr-k8s pod in namespace ns reports it"]
+  - id: frr-k8s-pod-has-stopped
+    exit: 0
+    facts:
+      <<: *frr-k8s-up
+      pods:
+        items:
+          - *speaker1
+          - *speaker2
+          - {metadata: {name: frr-1}, status: {conditions: [{type: Ready, status: "True"}]}}
+          - {metadata: {name: frr-2}, status: {conditions: [{type: Ready, status: "False"}]}}
+      bgpsessionstates:
+        items:
+          - {<<: *up1, metadata: {namespace: ns, ownerReferences: [{kind: Pod, name: frr-1}]}}
+          - {<<: *up2, metadata: {namespace: ns, ownerReferences: [{kind: Pod, name: frr-2}]}}
+    why: ["note bgp-sessions: BGPPeer tor: session not checked on n2: "]
+  - id: frr-k8s-has-no-crd-for-its-sessions
+    exit: 0
+    facts: {<<: *frr-k8s-up, bgpsessionstates: null}
+    contains: "BGP       2 sessions not checked\n"
+  - id: frr-k8s-sessions-are-unreadable
+    exit: 0
+    facts: {<<: *frr-k8s-up, bgpsessionstates: forbidden}
+    contains: "BGP       2 sessions not checked\n"
+    why: ["note bgp-sessions: BGPPeer tor: session not checked on n1, n2: forbidden"]
   - id: advertisement-names-no-peer
     exit: 1
     facts:
