@@ -14,6 +14,7 @@
 
 #define SERVICES_MAX 20 /* with more Services, only totals are shown unless --all is set */
 #define POOLS_MAX    5
+#define PEERS_MAX    3
 #define MAX_NAMES    5
 #define PROBLEMS_MAX 20
 #define MOVE_MAX_AGE (3600 * USEC_PER_SEC)
@@ -289,11 +290,30 @@ static bool is_older(json_object *announcement, json_object *other)
 	return strcmp(kube_json_str(announcement, "since"), kube_json_str(other, "since")) < 0;
 }
 
+/* Appends the names in `peers`, a set, or only their number if there are many. */
+static void describe_peers(const struct table *peers, struct buf *out)
+{
+	const char *names[PEERS_MAX];
+	size_t n = 0;
+
+	if (table_count(peers) > PEERS_MAX) {
+		buf_printf(out, "%zu BGP peers", table_count(peers));
+		return;
+	}
+	table_for_each (peers, e)
+		names[n++] = e->key;
+	qsort(names, n, sizeof(*names), strs_item_cmp);
+	buf_add_str(out, n == 1 ? "BGP peer " : "BGP peers ");
+	for (size_t i = 0; i < n; i++)
+		buf_printf(out, "%s%s", i ? ", " : "", names[i]);
+}
+
 /* Appends a summary such as "3 nodes to BGP peer tor". Returns the oldest announcement, or NULL. */
 static json_object *describe_bgp(json_object *list, struct buf *out)
 {
 	const char *node = "";
-	json_object *to = NULL, *oldest = NULL;
+	_cleanup_(table_fini) struct table to = {0};
+	json_object *oldest = NULL;
 	size_t n = 0;
 
 	json_for_each (list, o) {
@@ -303,7 +323,8 @@ static json_object *describe_bgp(json_object *list, struct buf *out)
 			continue;
 		n++;
 		node = kube_json_str(o, "node");
-		to = json_count(peers) > json_count(to) ? peers : to;
+		json_for_each (peers, peer)
+			table_set(&to, json_object_get_string(peer), peer);
 		if (!oldest || is_older(o, oldest))
 			oldest = o;
 	}
@@ -314,10 +335,7 @@ static json_object *describe_bgp(json_object *list, struct buf *out)
 		buf_printf(out, "%s to ", node);
 	else
 		buf_printf(out, "%zu nodes to ", n);
-	if (json_count(to) == 1)
-		buf_printf(out, "BGP peer %s", json_object_get_string(json_item(to, 0)));
-	else
-		buf_printf(out, "%zu BGP peers", json_count(to));
+	describe_peers(&to, out);
 	return oldest;
 }
 
