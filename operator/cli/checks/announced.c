@@ -113,17 +113,21 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 	} else if (routed &&
 		   (pool->n_l2advs == 0 || (cl->health.n_replacing == 0 && !service->is_new))) {
 		/* For a new VIP or speaker pod, the owner's status may merely be missing. */
-		_cleanup_(buf_fini) struct buf invalid = {0};
+		_cleanup_(buf_fini) struct buf fault = {0}, invalid = {0};
 		_cleanup_(fix_fini) struct fix fix = {0};
 
-		cluster_explain_invalid(cl, INVALID_L2ADV, pool->name, &invalid, &fix);
-		buf_add_str(&fix.text,
-			    "add an L2Advertisement, or use a pool outside the nodes' subnets");
+		if (!cluster_explain_vip_fault(cl, &(struct strs){&vip, 1}, &fault, &fix)) {
+			cluster_explain_invalid(cl, INVALID_L2ADV, pool->name, &invalid, &fix);
+			buf_add_str(
+				&fix.text,
+				"add an L2Advertisement, or use a pool outside the nodes' subnets");
+		}
 		check_report_on(ck, check_about_vip(ck, service, vip), WARN, buf_str(&fix.text),
 				"{} may be unreachable from its subnet: only BGP announces it, but "
 				"it is in a subnet of node %s, whose hosts "
-				"expect an ARP or NDP reply%s",
-				neighbor, buf_str(&invalid));
+				"expect an ARP or NDP reply%s%s%s",
+				neighbor, fault.len ? "; " : "", buf_str(&fault),
+				buf_str(&invalid));
 	}
 }
 
@@ -186,6 +190,31 @@ static void check_owners(struct checker *ck, const struct cluster_service *servi
 	}
 }
 
+/* Reports a Service whose traffic goes to a node that announces the IP only for a sharer. */
+static void check_shared(struct checker *ck, const struct cluster_service *service)
+{
+	const struct announcement *found = NULL;
+	bool drops = false;
+
+	for (size_t i = 0; i < service->n_announcements && !drops; i++) {
+		if (!service->announcements[i].sharer)
+			continue;
+		found = &service->announcements[i];
+		drops = service_is_local(service->svc) &&
+			!cluster_has_endpoint(service, found->status->node);
+	}
+	/* While pods start or move, the speakers' reports lag behind. */
+	if (!found || service->is_new)
+		return;
+	check_report_on(ck, check_about_vip(ck, service, found->shared_ip), drops ? BAD : WARN,
+			"make a common node eligible for both Services, or give them separate IPs",
+			"{} is announced by node %s only because it shares the IP of another "
+			"Service (%s): %s",
+			found->status->node, found->sharer->key,
+			drops ? "externalTrafficPolicy is Local, and the node has no ready pod"
+			      : "the node is not eligible for it");
+}
+
 void check_announced(struct checker *ck)
 {
 	size_t n = 0;
@@ -212,6 +241,7 @@ void check_announced(struct checker *ck)
 		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;
 		check_owners(ck, service);
+		check_shared(ck, service);
 		for (size_t k = 0; k < vips->n; k++)
 			if (ip_parse(vips->items[k], &ip))
 				check_subnet(ck, service, vips->items[k], &ip);

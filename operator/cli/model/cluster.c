@@ -233,9 +233,10 @@ static void add_statuses(struct cluster *cl, enum api_kind kind)
 			continue;
 		ARRAY_GROW(service->announcements, service->n_announcements,
 			   service->cap_announcements);
-		service->announcements[service->n_announcements++] = (struct announcement){
-			all[i],
-			kind == API_SERVICEBGPSTATUS && sends_nothing(cl, service->svc, all[i])};
+		service->announcements[service->n_announcements++] =
+			(struct announcement){.status = all[i],
+					      .down = kind == API_SERVICEBGPSTATUS &&
+						      sends_nothing(cl, service->svc, all[i])};
 	}
 }
 
@@ -334,8 +335,10 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	add_write_conflicts(cl);
 	add_statuses(cl, API_SERVICEL2STATUS);
 	add_statuses(cl, API_SERVICEBGPSTATUS);
-	for (size_t i = 0; i < cl->n_services; i++) {
+	for (size_t i = 0; i < cl->n_services; i++)
 		cluster_drop_superseded(cl, &cl->services[i]);
+	cluster_add_shared(cl);
+	for (size_t i = 0; i < cl->n_services; i++) {
 		cl->services[i].state = evaluate_state(cl, &cl->services[i]);
 		if (cl->services[i].state == SERVICE_STATE_UNANNOUNCED)
 			cl->n_unannounced++;

@@ -29,6 +29,9 @@ enum service_state {
 struct announcement {
 	const struct service_status *status; /* a ServiceL2Status or ServiceBGPStatus */
 	bool down; /* none of the speaker's BGP sessions carries an IP of the Service */
+	/* If the node announces an IP only for another Service that shares it: that Service. */
+	const struct cluster_service *sharer;
+	const char *shared_ip; /* set with `sharer` */
 };
 
 /* How long Events and status objects may lag behind a change of a VIP's owner. */
@@ -240,6 +243,11 @@ bool cluster_status_may_be_recreated(const struct cluster *cl,
  */
 void cluster_drop_superseded(const struct cluster *cl, struct cluster_service *service);
 /*
+ * Gives each Service the announcements that another Service makes for a shared IP. The network
+ * knows only the IP, so those nodes get the Service's traffic even if they are not eligible for it.
+ */
+void cluster_add_shared(struct cluster *cl);
+/*
  * Returns whether the Service has more layer 2 owners than VIPs. If so, appends the owners' names
  * to `why`.
  */
@@ -283,9 +291,17 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 				 struct buf *why, struct fix *fix);
 
 /*
- * Like cluster_unsent_ip(), but also finds a dual-stack Service's IP that lacks an advertisement.
+ * Returns whether a layer 2 owner reports a fault that keeps it from announcing one of the VIPs. If
+ * so, appends the fault to `why` and the remedy to `fix`.
  */
-const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluster_service *service,
+bool cluster_explain_vip_fault(const struct cluster *cl, const struct strs *vips, struct buf *why,
+			       struct fix *fix);
+
+/*
+ * Like cluster_unsent_ip(), but also finds the IP of an announced dual-stack Service that no node
+ * can announce.
+ */
+const char *cluster_unannounced_ip(struct cluster *cl, const struct cluster_service *service,
 				   struct buf *why, struct fix *fix);
 
 /* Returns whether the Event reports a new layer 2 owner. */

@@ -134,13 +134,18 @@ static void fetch_neighbor_statuses(struct fetch *fetch, struct target *t)
 			   (struct query){.keep = is_status_of_neighbor, .user = t});
 }
 
-static void fetch_slices(struct fetch *fetch, json_object *service)
+/* Fetches the Service's EndpointSlices and status objects. */
+static void fetch_details(struct fetch *fetch, json_object *service)
 {
-	_cleanup_free_ char *labels =
-		xasprintf("kubernetes.io/service-name=%s", kube_meta_str(service, "name"));
+	const char *ns = kube_meta_str(service, "namespace"),
+		   *name = kube_meta_str(service, "name");
+	_cleanup_free_ char *slices = xasprintf("kubernetes.io/service-name=%s", name);
+	_cleanup_free_ char *statuses =
+		xasprintf(CACHE_LABEL_NAMESPACE "=%s," CACHE_LABEL_SERVICE "=%s", ns, name);
 
-	fetch_list(fetch, FACT_SLICES,
-		   (struct query){.ns = kube_meta_str(service, "namespace"), .labels = labels});
+	fetch_list(fetch, FACT_SLICES, (struct query){.ns = ns, .labels = slices});
+	fetch_list(fetch, FACT_L2STATUSES, (struct query){.labels = statuses});
+	fetch_list(fetch, FACT_BGPSTATUSES, (struct query){.labels = statuses});
 }
 
 /* Another load balancer outside these namespaces is no finding about a Service. */
@@ -159,14 +164,10 @@ static void fetch_workloads(struct fetch *fetch)
 static void fetch_narrowed(struct fetch *fetch, struct target *t)
 {
 	struct fact_result *services = &fetch->facts->results[FACT_SERVICES];
-	_cleanup_free_ char *statuses =
-		xasprintf(CACHE_LABEL_NAMESPACE "=%s," CACHE_LABEL_SERVICE "=%s", t->ns, t->name);
 	_cleanup_free_ char *events =
 		xasprintf("involvedObject.kind=Service,involvedObject.name=%s", t->name);
 
-	fetch_slices(fetch, t->service);
-	fetch_list(fetch, FACT_L2STATUSES, (struct query){.labels = statuses});
-	fetch_list(fetch, FACT_BGPSTATUSES, (struct query){.labels = statuses});
+	fetch_details(fetch, t->service);
 	fetch_list(fetch, FACT_SERVICE_EVENTS, (struct query){.ns = t->ns, .fields = events});
 	fetch_workloads(fetch);
 	if (t->needs_prediction)
@@ -174,10 +175,11 @@ static void fetch_narrowed(struct fetch *fetch, struct target *t)
 	if (t->needs_prediction || table_count(&t->ips) > 0)
 		fetch_list(fetch, FACT_SERVICES, (struct query){.keep = is_related, .user = t});
 	fetch_wait(fetch);
-	/* The Services that share a VIP elect its owner together. */
+	/* The Services that share a VIP elect its owner together, and any of them can attract its
+	 * traffic. */
 	json_for_each (services->value, other)
 		if (shares_ip(t, other))
-			fetch_slices(fetch, other);
+			fetch_details(fetch, other);
 	fetch_neighbor_statuses(fetch, t);
 	fetch_wait(fetch);
 	if (!services->value)

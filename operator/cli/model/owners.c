@@ -64,6 +64,83 @@ void cluster_drop_superseded(const struct cluster *cl, struct cluster_service *s
 				service->announcements[--service->n_announcements];
 }
 
+/* ---- shared IPs ---- */
+
+/* Returns whether a node announces the Service for its own sake, or does so in layer 2. */
+static bool is_announced(const struct cluster_service *service, bool in_layer2)
+{
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct announcement *a = &service->announcements[i];
+
+		if (!a->down && !a->sharer && (!in_layer2 || is_layer2(a->status)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether the node of `status` could announce the Service's IP number i in the same way. */
+static bool is_eligible(struct cluster *cl, const struct cluster_service *service, size_t i,
+			const struct service_status *status)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_decision d;
+
+	cluster_decide(cl, status->node, service, a, &d);
+	if (d.gate != ANNOUNCE_YES || i >= d.n_ips)
+		return false;
+	return is_layer2(status) ? d.l2.ips[i].is_candidate : d.bgp.reasons[i] == ANNOUNCE_YES;
+}
+
+/*
+ * Adds the announcements of `sharer`, which also has the Service's IP number i. Returns whether
+ * there are any. An eligible node reports the Service itself, so its report is merely late.
+ */
+static bool add_shared(struct cluster *cl, struct cluster_service *service, size_t i,
+		       const struct cluster_service *sharer)
+{
+	size_t before = service->n_announcements;
+	bool has_owner = is_announced(service, true), is_served = is_announced(service, false);
+
+	for (size_t k = 0; k < sharer->n_announcements; k++) {
+		struct announcement a = sharer->announcements[k];
+
+		if (a.down || a.sharer || (is_layer2(a.status) ? has_owner : is_served))
+			continue;
+		if (is_eligible(cl, service, i, a.status))
+			break;
+		a.sharer = sharer;
+		a.shared_ip = service->svc->ingress.items[i];
+		ARRAY_GROW(service->announcements, service->n_announcements,
+			   service->cap_announcements);
+		service->announcements[service->n_announcements++] = a;
+	}
+	return service->n_announcements > before;
+}
+
+void cluster_add_shared(struct cluster *cl)
+{
+	/* IP -> an announced Service, preferably in layer 2 */
+	_cleanup_(table_fini) struct table announced = {0};
+	struct cluster_service *end = cl->services + cl->n_services;
+
+	for (struct cluster_service *s = cl->services; s < end; s++)
+		for (size_t i = 0; i < s->svc->ingress.n; i++)
+			if (is_announced(s,
+					 table_find(&announced, s->svc->ingress.items[i]) != NULL))
+				table_set(&announced, s->svc->ingress.items[i], s);
+	for (struct cluster_service *s = cl->services; s < end; s++)
+		for (size_t i = 0; i < s->svc->ingress.n; i++) {
+			const struct cluster_service *sharer =
+				table_find(&announced, s->svc->ingress.items[i]);
+
+			if (sharer && sharer != s && cluster_has_endpoint(s, NULL) &&
+			    add_shared(cl, s, i, sharer))
+				break;
+		}
+}
+
+/* ---- owners ---- */
+
 bool cluster_has_duplicate_owner(const struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why)
 {
@@ -77,7 +154,8 @@ bool cluster_has_duplicate_owner(const struct cluster *cl, const struct cluster_
 		 * While a VIP moves, the old and new owners both have a ServiceL2Status, so skip
 		 * recent objects. Partitioned nodes are reported separately.
 		 */
-		if (is_layer2(status) && cl->f->now - status->obj.meta.created > MOVE_SLACK &&
+		if (is_layer2(status) && !service->announcements[i].sharer &&
+		    cl->f->now - status->obj.meta.created > MOVE_SLACK &&
 		    !cluster_health_node(&cl->health, status->node)->partitioned)
 			table_set(&owners, status->node, &owners);
 	}

@@ -58,7 +58,8 @@ static size_t speakers_to_evaluate(const struct cluster *cl)
 }
 
 struct evaluation {
-	size_t rank; /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
+	struct strs vips; /* the Service's IPs that are evaluated */
+	size_t rank;      /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
 	const char *node, *pool;
 	const char *gateway; /* an IP of the Service that is a node's default gateway */
 	bool l2, bgp;        /* some node should announce with this protocol */
@@ -113,6 +114,8 @@ static void evaluate_speaker(struct cluster *cl, const char *node,
 	for (size_t i = 0; i < d.n_ips; i++) {
 		const struct announce_l2_ip *l2 = &d.l2.ips[i];
 
+		if (!strs_contains(&eval->vips, service->svc->ingress.items[i]))
+			continue;
 		if (d.pools[i] && !*eval->pool) {
 			eval->pool = d.pools[i]->name;
 			eval->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
@@ -149,28 +152,6 @@ static void explain_unselected(const struct cluster *cl, const char *pool, struc
 		   pool);
 }
 
-const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluster_service *service,
-				   struct buf *why, struct fix *fix)
-{
-	const struct strs *ips = &service->svc->ingress;
-	bool known = cluster_has_full_list(cl, FACT_L2ADVS) &&
-		     cluster_has_full_list(cl, FACT_BGPADVS) && table_count(&cl->retained) == 0;
-	struct ip ip;
-
-	for (size_t i = 0; known && ips->n > 1 && i < ips->n; i++) {
-		const struct config_pool *pool =
-			ip_parse(ips->items[i], &ip)
-				? config_pool_of_vip(cl->config, service->svc, &ip)
-				: NULL;
-
-		if (pool && pool->n_l2advs + pool->n_bgpadvs == 0) {
-			explain_unselected(cl, pool->name, why, fix);
-			return ips->items[i];
-		}
-	}
-	return cluster_unsent_ip(cl, service, why, fix);
-}
-
 static void explain_reason(const struct cluster *cl, const struct evaluation *eval, struct buf *why,
 			   struct fix *fix)
 {
@@ -192,26 +173,96 @@ static void explain_reason(const struct cluster *cl, const struct evaluation *ev
 			    "(MetalLB resource) to true, or remove the label");
 }
 
-/* Explains a Service that should be announced but that no speaker reports as announced. */
-static bool explain_unreported(const struct cluster *cl, const struct cluster_service *service,
-			       const struct evaluation *eval, struct buf *why, struct fix *fix)
+bool cluster_explain_vip_fault(const struct cluster *cl, const struct strs *vips, struct buf *why,
+			       struct fix *fix)
 {
-	json_object *in_use = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
-						       VIP_REASON_ADDRESS_IN_USE);
-	json_object *missing = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
-							VIP_REASON_NO_INTERFACE);
+	json_object *in_use =
+		cluster_health_vip_fault(&cl->health, vips, VIP_REASON_ADDRESS_IN_USE);
+	json_object *missing = cluster_health_vip_fault(&cl->health, vips, VIP_REASON_NO_INTERFACE);
 
-	if (eval->gateway) {
-		buf_printf(why, "%s is the nodes' default gateway", eval->gateway);
-		buf_add_str(&fix->text, "remove the IP from the pool or add it to "
-					"spec.avoidAddresses, and recreate the Service");
-	} else if (in_use) {
+	if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
 		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the "
 					"pool's spec.addresses");
 	} else if (missing) {
 		buf_add_str(why, kube_json_str(missing, "message"));
 		buf_add_str(&fix->text, "correct spec.interfaces of the L2Advertisement");
+	}
+	return in_use || missing;
+}
+
+static void explain_gateway(const char *vip, struct buf *why, struct fix *fix)
+{
+	buf_printf(why, "%s is the nodes' default gateway", vip);
+	buf_add_str(&fix->text, "remove the IP from the pool or add it to spec.avoidAddresses, and "
+				"recreate the Service");
+}
+
+/* Evaluates the Service's IP number i on the nodes that report announcing the Service. */
+static struct evaluation evaluate_vip(struct cluster *cl, const struct cluster_service *service,
+				      size_t i)
+{
+	struct evaluation eval = {.vips = {&service->svc->ingress.items[i], 1},
+				  .rank = ARRAY_SIZE(reasons),
+				  .pool = ""};
+
+	for (size_t k = 0; k < service->n_announcements && !eval.bgp; k++) {
+		const struct announcement *a = &service->announcements[k];
+
+		evaluate_speaker(cl, a->status->node, service, &eval);
+		if (a->shared_ip != eval.vips.items[0])
+			continue;
+		eval.l2 |= a->status->obj.kind == API_SERVICEL2STATUS;
+		eval.bgp |= a->status->obj.kind == API_SERVICEBGPSTATUS;
+	}
+	return eval;
+}
+
+/* Explains why one VIP is not announced, although `other` is. Returns false if no cause is known.
+ */
+static bool explain_partial(const struct cluster *cl, const struct evaluation *eval,
+			    const struct evaluation *other, struct buf *why, struct fix *fix)
+{
+	/* If neither VIP can be announced, the report only lags behind the cluster's state. */
+	if (eval->bgp || !(other->l2 || other->bgp))
+		return false;
+	if (eval->l2)
+		return cluster_explain_vip_fault(cl, &eval->vips, why, fix);
+	if (eval->unselected)
+		explain_unselected(cl, eval->pool, why, fix);
+	else if (eval->gateway)
+		explain_gateway(eval->gateway, why, fix);
+	else if (eval->rank < ARRAY_SIZE(reasons))
+		explain_reason(cl, eval, why, fix);
+	return why->len > 0;
+}
+
+const char *cluster_unannounced_ip(struct cluster *cl, const struct cluster_service *service,
+				   struct buf *why, struct fix *fix)
+{
+	const struct strs *ips = &service->svc->ingress;
+	bool known = cluster_has_full_list(cl, FACT_L2ADVS) &&
+		     cluster_has_full_list(cl, FACT_BGPADVS) && table_count(&cl->retained) == 0;
+
+	if (known && ips->n == 2) {
+		struct evaluation evals[] = {evaluate_vip(cl, service, 0),
+					     evaluate_vip(cl, service, 1)};
+
+		for (size_t i = 0; i < 2; i++)
+			if (explain_partial(cl, &evals[i], &evals[1 - i], why, fix))
+				return ips->items[i];
+	}
+	return cluster_unsent_ip(cl, service, why, fix);
+}
+
+/* Explains a Service that should be announced but that no speaker reports as announced. */
+static bool explain_unreported(const struct cluster *cl, const struct cluster_service *service,
+			       const struct evaluation *eval, struct buf *why, struct fix *fix)
+{
+	if (eval->gateway) {
+		explain_gateway(eval->gateway, why, fix);
+	} else if (cluster_explain_vip_fault(cl, &eval->vips, why, fix)) {
+		return true;
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(cl, service, why, fix))
 			return true;
@@ -276,7 +327,8 @@ static const char *node_without_speaker(const struct cluster *cl,
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
-	struct evaluation eval = {.rank = ARRAY_SIZE(reasons), .pool = ""};
+	struct evaluation eval = {
+		.vips = service->svc->ingress, .rank = ARRAY_SIZE(reasons), .pool = ""};
 	size_t n = speakers_to_evaluate(cl);
 	bool local = service_is_local(service->svc);
 

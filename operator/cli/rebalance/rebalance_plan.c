@@ -37,7 +37,8 @@ void rebalance_plan_init(struct rebalance_plan *plan, struct cluster *cl)
 			const struct service_status *status =
 				cl->services[i].announcements[k].status;
 
-			if (status->obj.kind != API_SERVICEL2STATUS)
+			if (status->obj.kind != API_SERVICEL2STATUS ||
+			    cl->services[i].announcements[k].sharer)
 				continue;
 			add_service(plan, cl, &cl->services[i], status->node);
 			break;

@@ -90,6 +90,22 @@ def test_why_sees_the_services_that_use_its_vip(lab):
     assert (report["sharesWith"], report["electedTogether"]) == ([f"{lab.namespace}/sharer"], True)
 
 
+def test_service_that_only_a_sharer_attracts_traffic_for(lab):
+    """The two Services have no eligible node in common, so the owner of their VIP reports only the older one."""
+    lab.pool()
+    lab.backend("web", replicas=1)
+    for port, name, node in zip((80, 81), ("old", "young"), lab.cluster.nodes):
+        lab.l2(name, nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": node.name}}], serviceSelectors=[{"matchLabels": {"age": name}}])
+        service = lab.service_object(name, port, selector={"app": "web"})
+        service["metadata"] |= {"labels": {"age": name}, "annotations": {"metallb.io/allow-shared-ip": "key"}}
+        lab.api.create(service)
+        (vip,) = lab.wait_addresses(name)
+        lab.wait(lambda: lab.cluster.client().curl(vip, port, timeout=1), TIMEOUT, f"a reply from {name}")
+    lab.wait_event("young", "SharedIPNoCommonNode")
+    for args in ["status"], ["why", f"{lab.namespace}/young"]:
+        wait_plugin(lab, lab.cluster.kubeconfig, args, 0, f"young ({vip}) is announced by node node1 only because it shares the IP of another Service")
+
+
 def test_more_statuses_than_the_sample(lab, router):
     """The copies of one Service's status sort first, so that the sample misses the other Services."""
     config, frr = lab.cluster.kubeconfig, router(families="4")

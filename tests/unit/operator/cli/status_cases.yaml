@@ -152,6 +152,7 @@ cases:
   - id: long-names
     exit: 0
     facts:
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8:1234:5678::/64"]}}]}
       services:
         items:
           - *web
@@ -2022,6 +2023,125 @@ cases:
     facts: {<<: *unwritten, configurationstates: {items: [*unwritten1]}}
     contains: n2 to BGP peer tor
     why: ["note bgp-sessions: BGPPeer tor: session not checked", note bgp-sessions, warning configuration]
+  - id: each-node-has-its-own-peer
+    exit: 0
+    facts:
+      <<: *bgp
+      bgpsessions: {items: []}
+      bgppeers:
+        items:
+          - {metadata: {name: a, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1}}
+          - {metadata: {name: b, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.2}}
+      servicebgpstatuses:
+        items:
+          - {metadata: {name: bgp-1, namespace: ns}, status: {node: n1, serviceName: web, serviceNamespace: a, peers: [b]}}
+          - {metadata: {name: bgp-2, namespace: ns}, status: {node: n2, serviceName: web, serviceNamespace: a, peers: [a]}}
+    contains: "2 nodes to BGP peers a, b\n"
+  - id: many-peers
+    exit: 0
+    facts:
+      <<: *bgp
+      bgpsessions: {items: []}
+      servicebgpstatuses:
+        items:
+          - {metadata: {name: bgp-1, namespace: ns}, status: {node: n1, serviceName: web, serviceNamespace: a, peers: [a, b, tor]}}
+          - {metadata: {name: bgp-2, namespace: ns}, status: {node: n2, serviceName: web, serviceNamespace: a, peers: [c, d, tor]}}
+    contains: "2 nodes to 5 BGP peers\n"
+
+  # Service a/old has the same VIP, and its owner n1 is not eligible for a/web.
+  - id: served-by-the-owner-of-a-shared-ip
+    exit: 0
+    facts: &shared
+      nodes: {items: [*n1, {<<: *n2, metadata: {name: n2, labels: {rack: b}}}]}
+      services: {items: [&old {<<: *web, metadata: {name: old, namespace: a, uid: u0, labels: {age: old}}}, *web]}
+      endpointslices:
+        items:
+          - &old-slice {<<: *slice, metadata: {name: old-1, namespace: a, labels: {kubernetes.io/service-name: old}}}
+          - {<<: *slice, endpoints: [{addresses: [10.0.0.2], nodeName: n2, conditions: {ready: true}}]}
+      l2advertisements:
+        items:
+          - {metadata: {name: old, namespace: ns}, spec: {serviceSelectors: &only-old [{matchLabels: {age: old}}]}}
+          - {metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {rack: b}}]}}
+      servicel2statuses: {items: [{<<: *by1, status: {node: n1, serviceName: old, serviceNamespace: a}}]}
+    contains: "a/web    198.51.100.1  n1 "
+    why: ["warning announced: a/web (198.51.100.1) is announced by node n1 only because it shares the IP of another Service (a/old): the node is not"]
+  - id: owner-of-a-shared-ip-has-no-local-pod
+    exit: 1
+    facts:
+      <<: *shared
+      services: {items: [*old, {<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+    why: ["bad announced: a/web (198.51.100.1) is announced by node n1 only because it shares the IP of another Service (a/old): externalTrafficPolicy"]
+  - id: only-one-of-two-vips-is-shared
+    exit: 1
+    facts:
+      <<: *shared
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/120"]}}]}
+      services: {items: [*old, {<<: *web, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}, {ip: 198.51.100.1}]}}}]}
+      l2advertisements: {items: [{metadata: {name: old, namespace: ns}, spec: {serviceSelectors: *only-old}}]}
+    why:
+      - "bad announced: a/web (2001:db8::1) is not announced: no advertisement selects both"
+      - "warning announced: a/web (198.51.100.1) is announced by node n1 only because"
+  - id: sharer-without-a-pod
+    exit: 0
+    facts: {<<: *shared, endpointslices: {items: [*old-slice]}}
+    contains: "no pod is ready:\n  a/web"
+  - id: eligible-owner-of-a-shared-ip-has-not-reported-the-sharer
+    exit: 1
+    facts: {<<: *shared, l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}}
+    why: ["bad announced: a/web (198.51.100.1) is not announced: eligible speakers exist"]
+  - id: served-by-the-route-of-a-shared-ip
+    exit: 0
+    facts:
+      <<: [{bgpsessions: {items: []}, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {serviceSelectors: *only-old}}]}}, *bgp, *shared]
+      servicebgpstatuses: {items: [{metadata: {name: bgp-1, namespace: ns}, status: {node: n1, serviceName: old, serviceNamespace: a, peers: [tor]}}]}
+    names: ["WARN a/web (198.51.100.1) is announced by node n1 only because it shares the IP of another Service (a/old)"]
+
+  # Service a/web has two VIPs, and n1 reports announcing it.
+  - id: both-vips-are-announced
+    exit: 0
+    facts: &two-vips
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/120"]}}]}
+      services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}, {ip: "2001:db8::1"}]}}}]}
+    why: []
+  - id: one-of-two-vips-is-the-gateway
+    exit: 1
+    facts: {<<: *two-vips, configurationstates: {items: [{status: {health: {node: n1, state: Up, defaultGateways: [198.51.100.1]}}}]}}
+    why: ["bad announced: a/web (198.51.100.1) is not announced: 198.51.100.1 is the nodes' default gateway"]
+  - id: another-node-announces-the-vip-that-is-a-gateway
+    exit: 0
+    facts:
+      <<: *two-vips
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, defaultGateways: [198.51.100.1]}}}]}
+      servicel2statuses: {items: [*by1, {metadata: {name: l2-2, namespace: ns}, status: {node: n2, serviceName: web, serviceNamespace: a}}]}
+  - id: one-of-two-vips-is-in-use
+    exit: 1
+    facts:
+      <<: *two-vips
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: "2001:db8::1", reason: AddressInUse, message: by a host}]}}}]}
+    why: ["bad announced: a/web (2001:db8::1) is not announced: address in use: by a host"]
+  - id: no-node-is-eligible-for-one-of-two-vips
+    exit: 1
+    facts:
+      <<: *two-vips
+      pools: {items: [*pool, {metadata: {name: six, namespace: ns}, spec: {addresses: ["2001:db8::/120"]}}]}
+      l2advertisements:
+        items:
+          - {metadata: {name: four, namespace: ns}, spec: {ipAddressPools: [p]}}
+          - {metadata: {name: six, namespace: ns}, spec: {ipAddressPools: [six], nodeSelectors: [{matchLabels: {rack: z}}]}}
+    why: ["bad announced: a/web (2001:db8::1) is not announced: no advertisement selects both"]
+  - id: report-of-two-vips-lags-behind-the-configuration
+    exit: 0
+    facts: {<<: *two-vips, l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {rack: z}}]}}]}}
+  - id: only-bgp-announces-a-vip-that-is-in-use
+    exit: 0
+    facts:
+      <<: *bgp
+      bgpsessions: {items: []}
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, subnets: [198.51.100.0/24], vipFaults: [{ip: 198.51.100.1, reason: AddressInUse, message: by a host}]}}}]
+    names: ["may be unreachable from its subnet", "address in use: by a host", "Fix: remove the IP from the conflicting host"]
+
   - id: frr-k8s-sessions-are-up
     exit: 0
     facts: &frr-k8s-up
