@@ -171,6 +171,11 @@ void check_speaker_only(struct checker *ck);
  * after a migration.
  */
 void check_migration(struct checker *ck);
+/*
+ * Reports what would behave differently if only the image of `speaker`, MetalLB's DaemonSet, were
+ * replaced. Part of check_speaker_only(); check_migration() omits these findings.
+ */
+void check_new_speakers(struct checker *ck, json_object *speaker);
 /* Reports the MetalLB Operator. Returns whether the other checks can still predict a migration. */
 bool check_metallb_operator(struct checker *ck);
 /* Returns whether metallb-c was installed beside a running MetalLB Operator. */

@@ -84,6 +84,22 @@ json_object *check_require(struct checker *ck, enum fact fact)
 	return ck->f->results[fact].value;
 }
 
+void check_drop_repeated(struct checker *ck, const char *earlier)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+	size_t n = 0;
+
+	for (const struct finding *f = ck->findings; f < ck->findings + ck->n_findings; f++) {
+		_cleanup_free_ char *key = xasprintf("%s\n%s", f->message, f->about.label ?: "");
+
+		if (strcmp(f->check, earlier) == 0)
+			table_set(&seen, key, ck);
+		if (strcmp(f->check, ck->check) != 0 || !table_find(&seen, key))
+			ck->findings[n++] = *f;
+	}
+	ck->n_findings = n;
+}
+
 /* ---- the findings about one Service ---- */
 
 /* The names of the objects on which a Service depends. */

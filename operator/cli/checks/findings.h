@@ -75,6 +75,8 @@ void check_set_fix(struct checker *ck, const struct fix *fix);
  * other commands one per fact.
  */
 void check_report_missing(struct checker *ck, enum fact fact);
+/* Removes the running check's findings that the check named `earlier` has already reported. */
+void check_drop_repeated(struct checker *ck, const char *earlier);
 /* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
 json_object *check_require(struct checker *ck, enum fact fact);
 

@@ -21,6 +21,8 @@ struct migration {
 	struct checker *ck;
 	struct docs docs;
 	enum bgp_backend old_backend, new_backend;
+	bool speakers_only; /* MetalLB's controller, CRDs and BGP backend stay. */
+	bool replaced;      /* All of MetalLB's speaker pods already run our image. */
 };
 
 static const char *configmap_value(const struct migration *m, const char *name, const char *key)
@@ -66,7 +68,7 @@ static void report_invalid(struct checker *ck, const char *kind, const char *nam
 			   const char *field, const char *reason)
 {
 	check_report(ck, BAD,
-		     "correct or delete the object before you migrate; a new speaker that has to "
+		     "correct or delete the object first; a new speaker that has to "
 		     "skip an object stops the rollout",
 		     "%s %s would be rejected: %s%s%s", kind, name, field, *field ? ": " : "",
 		     reason);
@@ -92,7 +94,7 @@ static void check_objects(struct checker *ck, const struct cluster *after)
 }
 
 /* Reports the fields of a later MetalLB version, which the API server prunes with our CRDs. */
-static void check_unknown_fields(struct checker *ck, const struct docs *docs)
+static void check_unknown_fields(const struct migration *m, const struct docs *docs)
 {
 	for (const struct doc *d = docs->items; d < docs->items + docs->n; d++) {
 		struct schema_report report;
@@ -102,9 +104,12 @@ static void check_unknown_fields(struct checker *ck, const struct docs *docs)
 		api_schema_check(d->kind, d->json, NULL, &report);
 		for (size_t i = 0; i < report.unknown.n; i++)
 			if (strncmp(report.unknown.items[i], "spec.", 5) == 0)
-				check_report(ck, BAD, "remove the field if you do not need it",
-					     "%s %s: %s is not supported, and would be dropped",
-					     d->kind_name, d->name, report.unknown.items[i]);
+				check_report(m->ck, m->speakers_only ? WARN : BAD,
+					     "remove the field if you do not need it",
+					     "%s %s: %s is not supported, and would be %s",
+					     d->kind_name, d->name, report.unknown.items[i],
+					     m->speakers_only ? "ignored by the speakers"
+							      : "dropped");
 		schema_report_fini(&report);
 	}
 }
@@ -112,9 +117,11 @@ static void check_unknown_fields(struct checker *ck, const struct docs *docs)
 static void check_peer(const struct migration *m, const struct bgppeer *peer)
 {
 	const char *name = peer->obj.meta.name;
-	bool leaves_frr = m->old_backend != BACKEND_NATIVE && m->new_backend != BACKEND_FRR_K8S;
+	bool leaves_frr = !m->speakers_only && m->old_backend != BACKEND_NATIVE &&
+			  m->new_backend != BACKEND_FRR_K8S;
 
-	if (m->old_backend == BACKEND_FRR && *configmap_value(m, "bgpextras", "extras"))
+	if (!m->speakers_only && m->old_backend == BACKEND_FRR &&
+	    *configmap_value(m, "bgpextras", "extras"))
 		check_report(
 			m->ck, BAD,
 			"move these settings to the router, or to an FRRConfiguration with the "
@@ -140,7 +147,8 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 			     "BGPPeer %s: BFD would stop whenever the speaker restarts, and accept "
 			     "echo packets only with echoMode on a single hop",
 			     name);
-	if (m->old_backend == BACKEND_FRR_K8S && (*peer->source_address || peer->local_asn))
+	if (m->old_backend == BACKEND_FRR_K8S && !m->replaced &&
+	    (*peer->source_address || peer->local_asn))
 		check_report(m->ck, WARN, "remove the fields unless the router expects them",
 			     "BGPPeer %s: spec.sourceAddress and spec.localASN, which MetalLB "
 			     "ignores with frr-k8s, would take effect",
@@ -183,6 +191,15 @@ static void check_local_sharing(struct checker *ck, const struct service *svc, c
 	}
 }
 
+/* Returns whether the Service is announced only for a sharer, which a new speaker does as well. */
+static bool relies_on_sharer(const struct cluster_service *service)
+{
+	for (size_t i = 0; i < service->n_announcements; i++)
+		if (!service->announcements[i].down && !service->announcements[i].sharer)
+			return false;
+	return service->state == SERVICE_STATE_ANNOUNCED;
+}
+
 static void check_service(const struct migration *m, json_object *planned)
 {
 	_cleanup_free_ char *key =
@@ -193,7 +210,8 @@ static void check_service(const struct migration *m, json_object *planned)
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
-	check_local_sharing(m->ck, now->svc, key);
+	if (!m->speakers_only)
+		check_local_sharing(m->ck, now->svc, key);
 	if (!same && current->n == 0)
 		check_report(m->ck, WARN, NULL, "Service %s is pending and would get %s", key, ips);
 	else if (!same && *ips)
@@ -202,7 +220,7 @@ static void check_service(const struct migration *m, json_object *planned)
 	else if (!same)
 		check_report(m->ck, BAD, NULL, "Service %s would lose %s: %s", key,
 			     current->items[0], kube_json_str(planned, "reason"));
-	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT)
+	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT && !relies_on_sharer(now))
 		/*
 		 * Older MetalLB versions write no status objects, so we cannot tell whether the IP
 		 * is announced now. In that case, only warn.
@@ -218,6 +236,23 @@ static void check_service(const struct migration *m, json_object *planned)
 		      now->svc->obj.meta.namespace, now->svc->obj.meta.name, m->ck->f->ns);
 }
 
+/* Like plan_build(), but each Service keeps the IPs that MetalLB's controller has given it. */
+static json_object *predict_announcements(struct cluster *after)
+{
+	json_object *list = json_new("[]");
+
+	/* Without pools, MetalLB still reads a ConfigMap, and our speaker cannot replace it. */
+	for (size_t i = 0; after->lists.objs.n_pools > 0 && i < after->n_services; i++) {
+		const struct service *svc = after->services[i].svc;
+
+		plan_announce(after, &after->services[i],
+			      json_append(list, "{'namespace':%s, 'name':%s, 'addresses':%p}",
+					  svc->obj.meta.namespace, svc->obj.meta.name,
+					  json_strings(&svc->ingress)));
+	}
+	return json_new("{'services':%p}", list);
+}
+
 static void compare(struct migration *m)
 {
 	/* Only frr-k8s restricts the configuration. */
@@ -226,8 +261,9 @@ static void compare(struct migration *m)
 	struct cluster *after = cluster_build(m->ck->f, &m->docs, &opt);
 
 	check_objects(m->ck, after);
-	check_unknown_fields(m->ck, &after->docs);
-	json_object *plan = plan_build(after, NULL, m->ck->f->now);
+	check_unknown_fields(m, &after->docs);
+	json_object *plan = m->speakers_only ? predict_announcements(after)
+					     : plan_build(after, NULL, m->ck->f->now);
 
 	for (size_t i = 0; i < after->lists.objs.n_peers; i++)
 		check_peer(m, after->lists.objs.peers[i]);
@@ -264,18 +300,22 @@ static bool runs_metallb(const struct facts *f, const char *node)
 }
 
 /* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */
-static void check_architectures(struct checker *ck)
+static void check_architectures(const struct migration *m)
 {
+	struct checker *ck = m->ck;
+
 	json_for_each (ck->f->results[FACT_NODES].value, node) {
 		const char *name = kube_meta_str(node, "name");
 		const char *arch =
 			kube_json_str(json_at(node, "metadata", "labels"), "kubernetes.io/arch");
 
+		if (m->speakers_only && !pod_find_on_node(ck->f, name, WORKLOAD_METALLB_SPEAKER))
+			continue;
 		if (*arch && !words_contain(IMAGE_ARCHITECTURES, arch))
 			check_report_on(
 				ck, ABOUT(.node = name, .label = name),
 				runs_metallb(ck->f, name) ? BAD : WARN,
-				"before you migrate, restrict MetalLB's speakers and controller to "
+				"first restrict MetalLB's speakers and controller to "
 				"amd64 or arm64 nodes with node selectors",
 				"{} has the architecture %s, for which metallb-c has no image",
 				arch);
@@ -292,10 +332,9 @@ static void check_unready_nodes(struct checker *ck)
 
 		if (ready && !json_is(ready, "status", "True") &&
 		    pod_find_on_node(ck->f, name, WORKLOAD_METALLB_SPEAKER))
-			check_report_on(
-				ck, ABOUT(.node = name, .label = name), BAD,
-				"repair the node or delete its Node object before you migrate",
-				"{} is not Ready, which would stop the speakers' rollout");
+			check_report_on(ck, ABOUT(.node = name, .label = name), BAD,
+					"first repair the node, or delete its Node object",
+					"{} is not Ready, which would stop the speakers' rollout");
 	}
 }
 
@@ -369,6 +408,32 @@ static void check_gitops(struct checker *ck, json_object *speaker)
 			     "%s manages MetalLB, and would revert a manual migration", tool);
 }
 
+/* Loads the objects and MetalLB's BGP backend, and checks the nodes. */
+static void migration_start(struct migration *m, json_object *speaker)
+{
+	int64_t replaced = (int64_t)facts_count_replaced_speakers(m->ck->f);
+
+	m->replaced = replaced > 0 &&
+		      replaced >= json_int_at(speaker, "status", "desiredNumberScheduled");
+	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m->old_backend))
+		m->old_backend = BACKEND_NATIVE;
+	docs_init(&m->docs, m->ck->f);
+	m->docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
+	check_architectures(m);
+	check_unready_nodes(m->ck);
+}
+
+void check_new_speakers(struct checker *ck, json_object *speaker)
+{
+	struct migration m = {.ck = ck, .speakers_only = true};
+
+	if (!has_facts(ck))
+		return;
+	migration_start(&m, speaker);
+	m.new_backend = m.old_backend;
+	compare(&m);
+}
+
 void check_migration(struct checker *ck)
 {
 	const struct facts *f = ck->f;
@@ -380,18 +445,13 @@ void check_migration(struct checker *ck)
 	check_gitops(ck, speaker);
 	size_t before = ck->n_findings;
 
-	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m.old_backend))
-		m.old_backend = BACKEND_NATIVE;
+	migration_start(&m, speaker);
 	/* The chart ignores the MetalLB resource, and replaces FRR with the frr backend. */
 	if (check_is_from_chart(speaker))
 		m.new_backend = m.old_backend == BACKEND_NATIVE ? BACKEND_NATIVE : BACKEND_FRR;
 	if (check_is_from_chart(speaker) && m.old_backend == BACKEND_FRR_K8S &&
 	    !workload_find_bundled_frr_k8s(f, speaker))
 		m.new_backend = BACKEND_FRR_K8S;
-	docs_init(&m.docs, f);
-	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
-	check_architectures(ck);
-	check_unready_nodes(ck);
 	check_lost_settings(ck);
 	check_frr_k8s_preparation(ck);
 	load_legacy_config(&m);
@@ -399,4 +459,5 @@ void check_migration(struct checker *ck)
 	check_class(ck);
 	if (ck->n_findings == before)
 		check_report(ck, OK, NULL, "no Service or BGPPeer would behave differently");
+	check_drop_repeated(ck, "speaker-only");
 }

@@ -85,15 +85,12 @@ static void check_replaced(struct checker *ck, json_object *review)
 		   facts_count_replaced_speakers(ck->f));
 }
 
-void check_speaker_only(struct checker *ck)
+static void check_requirements(struct checker *ck, json_object *speaker)
 {
-	json_object *speaker = workload_find_metallb(ck->f, FACT_DAEMONSETS);
 	json_object *review = json_item(ck->f->permissions, 0);
 	const char *obstacle = find_obstacle(speaker);
 	bool replaced = ck->cluster->settings.speaker_only;
 
-	if (!speaker || !facts_have_only_metallb(ck->f))
-		return;
 	/*
 	 * Report read errors of the pods and the ConfigurationStates, because `replaced` is derived
 	 * from both.
@@ -132,4 +129,24 @@ void check_speaker_only(struct checker *ck)
 			"MetalLB's speakers can be replaced after you apply " SPEAKER_ONLY_MANIFEST
 			" for ServiceAccount %s",
 			kube_json_str(review, "account"));
+}
+
+void check_speaker_only(struct checker *ck)
+{
+	json_object *speaker = workload_find_metallb(ck->f, FACT_DAEMONSETS);
+	const char *tool = check_gitops_tool(speaker);
+	size_t first = ck->n_findings;
+
+	if (!speaker || !facts_have_only_metallb(ck->f))
+		return;
+	if (tool && !find_obstacle(speaker) && !ck->cluster->settings.speaker_only)
+		check_report(ck, WARN, "follow \"Use GitOps\" in the speaker-only guide",
+			     "%s manages MetalLB, and would revert a manual change of the image",
+			     tool);
+	check_new_speakers(ck, speaker);
+	/* A warning must not suppress the line that says whether the speakers can be replaced. */
+	ck->n_problems = 0;
+	for (size_t i = first; i < ck->n_findings; i++)
+		ck->n_problems += ck->findings[i].severity == BAD;
+	check_requirements(ck, speaker);
 }

@@ -39,9 +39,10 @@ def old():
 
 
 def expect(cluster, status, *expected):
-    """Checks doctor's exit status and the start of each of its migration findings."""
+    """Checks doctor's exit status and the start of each of its migration findings, those that also concern the speakers first."""
     code, found = doctor_findings(cluster)
-    lines = [f"{severity} {message}" for severity, message in found["migration"]]
+    lines = [f"{severity} speaker-only: {message}" for severity, message in found["speaker-only"] if "be replaced" not in message]
+    lines += [f"{severity} {message}" for severity, message in found["migration"]]
     assert code == status and len(lines) == len(expected), found
     assert all(map(str.startswith, lines, expected)), lines
 
@@ -102,13 +103,13 @@ def test_doctor_lists_what_would_change(old):
     custom(old, "IPAddressPool", "unselected", {"addresses": ["203.0.113.0/24"], "serviceAllocation": no_match})
     service(old, "named", "203.0.113.7")
     expect(old, 1,
-           "bad BGPPeer tor would be rejected: spec.holdTime",
+           "bad speaker-only: BGPPeer tor would be rejected: spec.holdTime",
+           "warning speaker-only: Service default/web: 198.51.100.7 would not be announced",
            "bad BGPPeer tor: the raw FRR configuration",
            "warning BGPPeer tor: the native backend has different defaults",
            "warning BGPPeer tor: the router ID",
            "warning Service default/a could not share",
            "bad Service default/named would lose 203.0.113.7",
-           "warning Service default/web: 198.51.100.7 would not be announced",
            "warning Service kube-public/b could not share")
 
 

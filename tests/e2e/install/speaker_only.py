@@ -158,6 +158,9 @@ class Site:
         # The stand-in writes no status objects, so its VIPs seem to be unannounced.
         output = self.run(*change, check if UPSTREAM else f"{check} || true")
         assert "its speaker pods with metallb-c's image: 1" in output and self.nodes_with(self.image) == {self.env["NODE"]}, output
+        (request,) = re.findall(r"`(curl .*?)`", docs.section(PAGE, "Replace one pod first"))
+        for vip in (vip for vip, owner in self.owners().items() if owner == self.env["NODE"]):
+            paste(request, "bash", self.env | {"VIP": vip}, self.cluster.client().ns, self.directory)
 
     def replace_all(self):
         self.run(docs.commands(PAGE, "Replace all speakers")[self.tool])

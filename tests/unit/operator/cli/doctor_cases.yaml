@@ -1,7 +1,7 @@
 # Cluster states and the expected output of `kubectl metallb doctor`. Each case overrides inputs of
 # `base`: null removes an input, and a string is the error from reading it. `findings` lists every finding
 # that is not ok, in order, as "severity check: message prefix". `delays` gives the seconds after which a reply was sent.
-# `fix` is the complete remedy of one of the findings.
+# `fix` is the complete remedy of one of the findings, and `passes` the message of one that is ok.
 base:
   deployments:
     items:
@@ -676,7 +676,7 @@ cases:
           - metadata: {name: pi2, labels: {kubernetes.io/arch: arm}}
           - metadata: {name: z, labels: {kubernetes.io/arch: s390x}}
     findings:
-      - "bad migration: pi1, pi2 have the architecture arm, for which metallb-c has no image"
+      - "bad speaker-only: pi1, pi2 have the architecture arm, for which metallb-c has no image"
       - "warning migration: z has the architecture s390x"
   - id: migration-of-unchanged-manifests
     facts:
@@ -846,7 +846,8 @@ cases:
       metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr-k8s}}]}
       bgpadvertisements: {items: [{metadata: {name: standby, namespace: ns}, spec: {asPathPrepend: 3, med: 10}}]}
     findings:
-      - "bad migration: BGPAdvertisement standby: spec.asPathPrepend: is ignored"
+      - "bad speaker-only: BGPAdvertisement standby: spec.asPathPrepend: is ignored"
+      - "warning speaker-only: BGPAdvertisement standby: spec.med is not supported, and would be ignored by the speakers"
       - "bad migration: BGPAdvertisement standby: spec.med is not supported, and would be dropped"
   - id: migration-with-flux
     facts:
@@ -924,11 +925,11 @@ cases:
           - {metadata: *tor, spec: {<<: *tor-spec, routerID: 10.0.0.1, passwordSecret: {name: deleted}}}
           - {metadata: {name: tor2, namespace: ns}, spec: {<<: *tor-spec, peerAddress: 192.0.2.2, routerID: 10.0.0.1, bfdProfile: deleted}}
     findings:
-      - "bad migration: BGPPeer tor would be rejected: spec.passwordSecret"
-      - "bad migration: BGPPeer tor2 would be rejected: spec.bfdProfile"
-      - "bad migration: BGPAdvertisement forgotten would be rejected: spec.communities[0]"
+      - "bad speaker-only: BGPPeer tor would be rejected: spec.passwordSecret"
+      - "bad speaker-only: BGPPeer tor2 would be rejected: spec.bfdProfile"
+      - "bad speaker-only: BGPAdvertisement forgotten would be rejected: spec.communities[0]"
       - "warning migration: BGPPeer tor2: BFD would stop"
-    fix: correct or delete the object before you migrate; a new speaker that has to skip an object stops the rollout
+    fix: correct or delete the object first; a new speaker that has to skip an object stops the rollout
   - id: migration-with-a-dead-node
     facts:
       <<: *prepared
@@ -937,7 +938,7 @@ cases:
         items:
           - {metadata: {name: n1}, status: &node-is-dead {conditions: [{type: Ready, status: Unknown}]}}
           - {metadata: {name: without-speaker}, status: *node-is-dead}
-    findings: ["bad migration: n1 is not Ready, which would stop the speakers' rollout"]
+    findings: ["bad speaker-only: n1 is not Ready, which would stop the speakers' rollout"]
   - id: frr-k8s-left-behind
     facts: &leftover
       daemonsets: {items: [{<<: *speaker, metadata: *of-release}, *kept-frr-k8s]}
@@ -1095,6 +1096,74 @@ cases:
       <<: *metallb-0-16
       daemonsets: {items: [{<<: *daemonset-0-16, spec: {template: {spec: {containers: [{<<: *container-0-16, image: any, ports: [{name: monitoring}]}]}}}}]}
     findings: ["note speaker-only: MetalLB's speakers cannot be replaced until you upgrade MetalLB to 0.16"]
+  # The upgrade of the chart would replace frr-k8s, but new speakers alone keep it.
+  - id: speaker-only-changes-a-session
+    facts: &with-bundled-frr-k8s
+      <<: *metallb-0-16
+      daemonsets:
+        items:
+          - <<: *daemonset-0-16
+            metadata: &in-release {name: speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: lb},
+                                   annotations: {meta.helm.sh/release-name: lb, helm.sh/resource-policy: keep}}
+            spec:
+              template:
+                metadata: {labels: {app.kubernetes.io/instance: lb}}
+                spec: {containers: [{<<: *container-0-16, env: [*node-name, *bind-address, *ml-labels, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}
+          - metadata: {<<: *in-release, name: lb-frr-k8s, labels: {app.kubernetes.io/instance: lb, app.kubernetes.io/name: frr-k8s}}
+      frrconfigurations: {items: []}
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, localASN: 3}}]}
+    permissions: [{account: speaker, allowed: true}]
+    findings:
+      - "warning speaker-only: BGPPeer tor: spec.sourceAddress and spec.localASN, which MetalLB ignores with frr-k8s, would take effect"
+      - "warning migration: BGPPeer tor: the router ID would be"
+    passes: MetalLB's speakers can be replaced
+  - id: speaker-only-has-changed-a-session
+    facts:
+      <<: *with-bundled-frr-k8s
+      configurationstates: {items: [{metadata: {name: speaker-n1, annotations: {metallb.io/speaker-image: "any:0.1.0"}}}]}
+    permissions: [{account: speaker, allowed: true}]
+    findings:
+      - "note bgp-sessions: BGPPeer tor: session not checked on n1"
+      - "warning migration: BGPPeer tor: the router ID would be"
+  - id: speaker-only-rejects-what-a-migration-accepts
+    facts:
+      <<: *with-bundled-frr-k8s
+      bgppeers: {items: [{metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, routerID: 192.0.2.9, password: "a\tb"}}]}
+    permissions: [{account: speaker, allowed: true}]
+    findings: ["bad speaker-only: BGPPeer tor would be rejected: spec.password"]
+  - id: speaker-only-withdraws-a-vip
+    facts:
+      <<: *metallb-0-16
+      pools: {items: [{metadata: {name: p, namespace: ns}, spec: {addresses: ["::ffff:203.0.113.0/120"]}}]}
+      services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, clusterIP: 10.96.0.9}, status: {loadBalancer: {ingress: [{ip: 203.0.113.1}]}}}]}
+      endpointslices: {items: [{metadata: {name: web, namespace: a, labels: {kubernetes.io/service-name: web}}, endpoints: [{addresses: [10.0.0.1]}]}]}
+    findings:
+      - "bad speaker-only: IPAddressPool p would be rejected"
+      - "warning speaker-only: Service a/web: 203.0.113.1 would not be announced"
+  - id: speaker-only-keeps-serving-a-sharer
+    facts:
+      <<: *metallb-0-16
+      pods: {items: [&metallb-pod {metadata: {name: s1}, spec: {nodeName: n1, containers: *replaced}, status: {conditions: [{type: Ready, status: "True"}]}}]}
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {serviceSelectors: [{matchLabels: {age: old}}]}}]}
+      services:
+        items:
+          - metadata: {name: old, namespace: a, labels: {age: old}, annotations: &sharing {metallb.io/allow-shared-ip: k}}
+            spec: {type: LoadBalancer, clusterIP: 10.96.0.8, ports: [{port: 80}]}
+            status: &one-ip {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}
+          - metadata: {name: young, namespace: a, annotations: *sharing}
+            spec: {type: LoadBalancer, clusterIP: 10.96.0.9, ports: [{port: 81}]}
+            status: *one-ip
+      endpointslices:
+        items:
+          - {metadata: {name: old, namespace: a, labels: {kubernetes.io/service-name: old}}, endpoints: [{addresses: [10.0.0.1]}]}
+          - {metadata: {name: young, namespace: a, labels: {kubernetes.io/service-name: young}}, endpoints: [{addresses: [10.0.0.1]}]}
+      servicel2statuses: {items: [{metadata: {name: l2-1, namespace: ns}, status: {node: n1, serviceName: old, serviceNamespace: a}}]}
+    findings: []
+  - id: speaker-only-with-gitops
+    facts:
+      <<: *metallb-0-16
+      daemonsets: {items: [{<<: *daemonset-0-16, metadata: {name: speaker, namespace: ns, labels: {kustomize.toolkit.fluxcd.io/name: lb}}}]}
+    findings: ["warning speaker-only: Flux manages MetalLB, and would revert a manual change of the image", "warning migration: Flux manages MetalLB"]
   - id: speaker-only-is-healthy
     facts: &speaker-only
       <<: *metallb-0-16

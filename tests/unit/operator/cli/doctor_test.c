@@ -126,6 +126,9 @@ static void run_case(json_object *base, json_object *row)
 	json_object *findings = checks_run(cluster, NULL);
 
 	check_findings(row, "findings", findings);
+	if (*kube_json_str(row, "passes") &&
+	    !json_find(findings, "message", kube_json_str(row, "passes")))
+		fail_msg("%s: no check passes with the expected message", kube_json_str(row, "id"));
 	if (*kube_json_str(row, "fix") && !json_find(findings, "fix", kube_json_str(row, "fix")))
 		fail_msg("%s: no finding has the expected fix", kube_json_str(row, "id"));
 	for (size_t i = 0; i < json_object_array_length(findings); i++)
