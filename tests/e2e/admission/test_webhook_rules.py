@@ -8,7 +8,6 @@ each kind and operation reaches the webhook.
 import json
 import pathlib
 import re
-import subprocess
 import time
 
 import pytest
@@ -154,17 +153,15 @@ def test_missing_references_warn(registered, cleanup):
         "early",
         {"spec": {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1", "bfdProfile": "later"}},
     )
-    advert = manifest(
-        "BGPAdvertisement", "early", {"spec": {"ipAddressPools": ["later"], "peers": ["other"], "communities": ["vpn"]}}
-    )
-    warnings = []
-    for obj, words in ((peer, ["BFDProfile later"]), (advert, ["vpn", "IPAddressPool later", "BGPPeer other"])):
+    # Admission resolves an advertisement's references only if it has communities, and stops at an unknown alias.
+    advert = manifest("BGPAdvertisement", "early", {"spec": {"ipAddressPools": ["later"], "peers": ["other"], "communities": ["64512:1"]}})
+    aliased = manifest("BGPAdvertisement", "aliased", {"spec": {"communities": ["vpn"]}})
+    for obj, words in ((peer, ["BFDProfile later"]), (advert, ["IPAddressPool later", "BGPPeer other"]), (aliased, ["vpn"])):
         code, text = apply_try(registered, json.dumps(obj))
         assert code == 0, text
         cleanup.append(obj)
-        warnings.append((text, words))
-    if subprocess.run([registered.kubectl_path, "version", "--client"], capture_output=True, check=True):
-        assert any("Warning:" in text and words[0] in text for text, words in warnings), warnings
+        warnings = " ".join(line for line in text.splitlines() if line.startswith("Warning:"))
+        assert all(word in warnings for word in words), text
 
 
 @pytest.mark.parametrize(("count", "message"), [(5000, "spec.addresses: 5000 entries"), (60000, "too many elements")])

@@ -211,7 +211,7 @@ def test_plan_fails_after_an_error(tmp_path, bad, output):
     (tmp_path / "bad.yaml").write_text(stream(bad))
     for args in ([], ["--before", tmp_path]):
         status, out, err = run("plan", tmp_path, *args, *output)
-        assert status == 1 and "error" in out + err
+        assert status == 1 and "error" in (out + err).replace(str(tmp_path), "")
 
 
 @pytest.mark.parametrize("args", [["--version"], ["vip", "key"], ["completion", "man"]])

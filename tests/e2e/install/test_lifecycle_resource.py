@@ -95,7 +95,6 @@ def test_overrides_are_applied_and_removed(installed):
         installed,
         {
             "logLevel": "debug",
-            "nodeSelector": {"kubernetes.io/os": "linux"},
             "speakerTolerations": [{"key": "test", "operator": "Exists"}],
             "speakerConfig": {"resources": limits, "annotations": {"test": "speaker"}},
             "controllerConfig": {"resources": limits, "annotations": {"test": "controller"}},

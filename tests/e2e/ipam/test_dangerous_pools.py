@@ -3,8 +3,10 @@
 
 import json
 import subprocess
+import time
 
 from tests.e2e.lab import SYSTEM
+from tests.e2e.layer2.announcements import FIRST_ANNOUNCEMENT_S
 
 
 def warnings(lab, addresses):
@@ -26,6 +28,7 @@ def test_default_gateway_is_not_announced(lab):
         lab.l2()
         lab.service("web")
         assert "spec.avoidAddresses, and recreate the Service" in lab.wait_event("web", "GatewayIPAllocated")["message"]
+        time.sleep(FIRST_ANNOUNCEMENT_S)
         macs = set(cluster.client().arping(router.ip4))
         assert len(macs) == 1 and not cluster.node_of_mac(macs.pop())
         assert not lab.events("web", "nodeAssigned")

@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from tests.cluster.kube import ApiError
-from tests.e2e.lab import in_range, ingress_of
+from tests.e2e.bgp.bgp_lab import no_admission
+from tests.e2e.lab import SYSTEM, in_range, ingress_of
 
 POOL_ANNOTATION = "metallb.io/ip-allocated-from-pool"
 
@@ -120,9 +120,7 @@ def test_pool_exhausted(lab):
     assert "no available IPs" in event["message"] or "in use" in event["message"], event["message"]
     freed = lab.addresses("a")
     lab.api.delete("Service", "a", lab.namespace)
-    start = time.monotonic()
-    assert lab.wait_addresses("c", timeout=5) == freed
-    assert time.monotonic() - start < 5  # triggered by the deletion, not by a periodic resync
+    assert lab.wait_addresses("c", timeout=5) == freed  # triggered by the deletion, not by a periodic resync
 
 
 def test_requested_address(lab):
@@ -158,25 +156,29 @@ def test_operator_killed_while_creating_200_services(lab):
         lab.service(name, ports=[{"port": 80}], selector=None)
 
     def kill():
+        """Returns the number of kills."""
+        kills = 0
         while not finished.wait(1.0):
             item = lab.leader()
             if item:
                 lab.cluster.signal_container(item)
+                kills += 1
             for service in lab.api.list("Service", lab.namespace):
                 for address in ingress_of(service):
                     seen.setdefault(service["metadata"]["name"], set()).add(address)
+        return kills
 
-    killer = threading.Thread(target=kill)
-    killer.start()
-    try:
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            for number, name in enumerate(names):
-                pool.submit(create, name)
-                if number % 50 == 49:
-                    time.sleep(1)
-    finally:
-        finished.set()
-        killer.join()
+    with concurrent.futures.ThreadPoolExecutor(1) as background:
+        killer = background.submit(kill)
+        try:
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                for number, name in enumerate(names):
+                    pool.submit(create, name)
+                    if number % 50 == 49:
+                        time.sleep(1)
+        finally:
+            finished.set()
+    assert killer.result() > 0 and seen
     assigned = wait_all_assigned(lab, names, 60)
     for name, addresses in seen.items():
         assert addresses == {assigned[name]}, f"{name} changed its address: {addresses}"
@@ -201,11 +203,10 @@ def test_restart_adopts_assigned_ips_before_allocating(lab):
 
 
 def test_invalid_pool_does_not_affect_a_valid_one(lab):
-    """The webhook rejects an invalid pool. Without a webhook, the operator logs the error and ignores the pool."""
-    lab.pool("good")
-    try:
-        lab.pool("bad", ["10.0.0.9-10.0.0.1"])
-    except ApiError as error:
-        assert "bad" in str(error) or "10.0.0.9" in str(error)
+    """The operator reports an invalid pool that got past the webhook, and uses none of its addresses."""
+    with no_admission(lab.cluster):
+        lab.pool("good")
+        lab.pool("bad", ["198.51.100.0/24", "10.0.0.9-10.0.0.1"])
+    lab.wait(lambda: "10.0.0.9-10.0.0.1" in str(lab.api.get("ConfigurationState", "controller", SYSTEM)), 30, "the operator's error")
     lab.service("web")
     assert in_range(lab.wait_addresses("web")[0], lab.cluster.plan.pool4())

@@ -8,8 +8,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-
-FIRST_ANNOUNCEMENT_S = 2  # A new VIP is announced only after kube-proxy has had time to sync.
+from tests.e2e.layer2.announcements import FIRST_ANNOUNCEMENT_S
 
 
 @pytest.fixture(name="web")

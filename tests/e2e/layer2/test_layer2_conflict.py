@@ -212,13 +212,14 @@ def test_claimed_addresses_are_defended(lab):
     for address in addresses:
         assert lab.wait(lambda vip=address: client.curl(vip), 10, "HTTP")
     with traffic.Sniffer(client.ns) as sniffer:
-        start = time.monotonic()
+        start, first = time.monotonic(), True
         while time.monotonic() < start + 8:
             for address in addresses:
                 claim(other_host, address)
             time.sleep(0.5)
-            if time.monotonic() < start + 1:  # only the first claim is answered
+            if first:  # only the first claim is answered
                 assert {a: client.neighbor(a) for a in addresses} == owners
+            first = False
     for address in addresses:
         by_mac = announcements(sniffer, address)
         assert foreign in by_mac  # proves that the claims were captured

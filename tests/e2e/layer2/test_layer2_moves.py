@@ -150,9 +150,16 @@ def test_policy_local_follows_the_backend(lab):
     lab.backend("web", replicas=1)
     lab.service("web", externalTrafficPolicy="Local")
     (address,) = lab.wait_addresses("web")
-    lab.wait_single_owner(address)
     (pod,) = lab.cluster.pods(lab.namespace, app="web")
-    assert lab.owner(address).name == pod["spec"]["nodeName"]
+    first = pod["spec"]["nodeName"]
+    assert lab.wait_single_owner(address).name == first
+    lab.cluster.kubectl("cordon", first)
+    try:
+        lab.api.delete("Pod", pod["metadata"]["name"], lab.namespace)
+        (second,) = lab.wait(lambda: {p["spec"].get("nodeName") for p in lab.cluster.pods(lab.namespace, app="web")} - {None, first}, 30, "a new pod")
+    finally:
+        lab.cluster.kubectl("uncordon", first)
+    lab.wait(lambda: lab.owner(address) is lab.cluster.node(second), 30, f"{second} replying")
 
 
 def test_both_families_from_one_node(lab):

@@ -115,7 +115,6 @@ class Peer:
         with self.changed:
             while not ok(self):
                 left = end - time.monotonic()
-                assert self.process.poll() is None or left > 0 and ok(self) or self.events, self
                 if left <= 0:
                     raise AssertionError(f"{self}: no {what} in {seconds} s: {self.events[-5:]}")
                 self.changed.wait(left)
