@@ -20,6 +20,10 @@ add_library(cli_model_core STATIC checks/aggregates.c
 target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core
   render_core announce config api yaml kube_core base version PkgConfig::JSONC)
 
+# Writes text, JSON and YAML to the terminal.
+add_library(cli_output STATIC output/print.c output/terminal.c)
+target_link_libraries(cli_output PUBLIC cli_model_core)
+
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
 list(FILTER rbac EXCLUDE REGEX control_plane_vips) # optional
@@ -33,11 +37,11 @@ target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
 add_executable(kubectl-metallb client/credentials.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c
-  main.c model/fetch.c model/fetch_service.c model/watch.c command/options.c output/print.c
-  output/terminal.c plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
+  main.c model/fetch.c model/fetch_service.c model/watch.c command/options.c
+  plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
   validate/validate.c wait/wait.c why/explain.c why/probe.c why/why.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_model_core
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_output cli_model_core
   legacy_config_core render_core registration_core admit_core operator_core announce config api yaml
   kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)

@@ -715,6 +715,21 @@ static void test_node_ips(void **state)
 	cluster_free(cl);
 }
 
+/* A dual-stack Service is announced if either VIP is, and otherwise has the first VIP's reason. */
+static void test_combined_reason(void **state)
+{
+	struct announce_l2_ip ips[] = {{.reason = ANNOUNCE_DEFAULT_GATEWAY},
+				       {.reason = ANNOUNCE_YES}};
+	const struct announce_l2 l2 = {.ips = ips, .n_ips = 2};
+
+	(void)state;
+	assert_int_equal(announce_l2_combined_reason(&l2), ANNOUNCE_YES);
+	ips[1].reason = ANNOUNCE_NOT_OWNER;
+	assert_int_equal(announce_l2_combined_reason(&l2), ANNOUNCE_DEFAULT_GATEWAY);
+	ips[0].reason = ANNOUNCE_YES;
+	assert_int_equal(announce_l2_combined_reason(&l2), ANNOUNCE_YES);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -733,6 +748,7 @@ int main(void)
 		cmocka_unit_test(test_two_pools),
 		cmocka_unit_test(test_two_pools_gate),
 		cmocka_unit_test(test_two_pools_routes),
+		cmocka_unit_test(test_combined_reason),
 		cmocka_unit_test(test_explain),
 		cmocka_unit_test(test_explain_ineligible),
 	};

@@ -973,6 +973,28 @@ cases:
     findings:
       - "warning migration: MetalLB's speaker does not tolerate the taints of control plane nodes"
       - "warning migration: ConfigMap metallb-excludel2: interfaces that match ^docker.*, "
+  - id: migration-keeps-the-speakers-on-the-control-plane
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec:
+              template:
+                spec:
+                  tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
+                  containers: [{image: metallb/speaker}]
+      nodes: &control-plane-node {items: [{metadata: {name: n1, labels: {node-role.kubernetes.io/control-plane: ""}}}]}
+    findings: []
+  - id: migration-of-speakers-that-tolerate-every-taint
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec: {template: {spec: {tolerations: [{operator: Exists}], containers: [{image: metallb/speaker}]}}}
+      nodes: *control-plane-node
+    findings: ["bad migration: MetalLB's speaker: the toleration of all taints would be lost"]
   - id: frr-configurations-left-behind
     facts:
       frrconfigurations: &frr

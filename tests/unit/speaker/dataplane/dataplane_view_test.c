@@ -394,6 +394,33 @@ static void test_vips(void **state)
 	assert_int_equal(view_of_decision(&applied).n_vips, 0);
 }
 
+/* A VIP gets the return gateway of its own pool and IP family. */
+static void test_gateway_of_a_vip(void **state)
+{
+	const struct ip ips[] = {ip_of("192.0.2.1"), ip_of("2001:db8::1"), ip_of("198.51.100.1")};
+	const struct config_pool pool = {.name = "p"};
+	const struct config_span spans[] = {{{ips[0], ips[0]}, &pool}, {{ips[1], ips[1]}, &pool}};
+	const struct config config = {.spans = spans, .n_spans = ARRAY_SIZE(spans)};
+	const struct return_gateway selected[] = {{.ip = ip_of("fd02::1"), .pool = "p"},
+						  {.ip = ip_of("10.1.0.1"), .pool = "other"},
+						  {.ip = ip_of("10.2.0.1"), .pool = "p"}};
+	const struct announce_l2_ip l2[ARRAY_SIZE(ips)] = {0};
+	const enum announce_reason bgp[ARRAY_SIZE(ips)] = {0};
+	struct applied_decision applied = {
+		.d = {ANNOUNCE_YES, ips, ARRAY_SIZE(ips), .l2.ips = l2, .bgp.reasons = bgp}};
+	struct dataplane_view v = {.gateways = selected, .n_gateways = ARRAY_SIZE(selected)};
+	_cleanup_(table_fini) struct table decisions = {0};
+
+	(void)state;
+	put_service("", "VIP");
+	table_set(&decisions, "d/web", &applied);
+	view_add_vips(&v, cache, &decisions, &config, arena);
+	assert_int_equal(v.n_vips, 3);
+	assert_true(ip_eq(&v.vips[0].gateway, &selected[2].ip));
+	assert_true(ip_eq(&v.vips[1].gateway, &selected[0].ip));
+	assert_int_equal(v.vips[2].gateway.family, IP_NONE);
+}
+
 static void test_helper_gets_every_slice(void **state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
@@ -452,6 +479,7 @@ int main(void)
 		cmocka_unit_test(test_hash),
 		cmocka_unit_test(test_request_has_all_fields),
 		cmocka_unit_test_setup_teardown(test_vips, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_gateway_of_a_vip, setup, teardown),
 		cmocka_unit_test(test_helper_gets_every_slice),
 	};
 
