@@ -6,29 +6,28 @@ import statistics
 
 Row = collections.namedtuple("Row", "scenario unit in_readme title")
 
-ROLLOUTS = "in two rollouts of a pod with a preStop hook, behind a layer 2 Service with `externalTrafficPolicy: Local`"
 ROWS = {
-    "failover": Row("failover", "s", True, "Time to move a layer 2 VIP after its node's link fails"),
+    "failover": Row("failover", "s", True, "Layer 2 failover after a link failure"),
     "allocation": Row("allocation", "s", True, "Time to assign IPs to 1,000 Services"),
     "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods to assign those IPs"),
-    "burst_cpu": Row("burst", "s", True, "CPU time of each node's speaker to advertise 1,000 new Services with BGP"),
+    "burst_cpu": Row("burst", "s", True, "Speaker CPU time for 1,000 new BGP Services"),
     "burst_duration": Row("burst", "s", False, "Time until the last of those routes, at 20 new Services per second"),
-    "burst_memory": Row("burst", "MiB", True, "Memory of each node's speaker with 1,000 BGP Services"),
-    "crowd_memory": Row("crowd", "MiB", True, "Memory of each node's speaker in a cluster with 3,000 ClusterIP Services"),
-    "crowd_cpu": Row("crowd", "s", False, "CPU time of each node's speaker to start in that cluster"),
-    "idle_memory": Row("idle", "MiB", True, "Memory of the whole installation on three idle nodes"),
+    "burst_memory": Row("burst", "MiB", True, "Speaker memory with 1,000 BGP Services"),
+    "crowd_memory": Row("crowd", "MiB", True, "Speaker memory among 3,000 other Services"),
+    "crowd_cpu": Row("crowd", "s", False, "Speaker CPU time to start among those Services"),
+    "idle_memory": Row("idle", "MiB", True, "Total memory on three idle nodes"),
     "idle_speaker_cpu": Row("idle", "ms", False, "CPU time per second of an idle speaker"),
-    "hook_requests": Row("rollout", "", True, f"Requests that fail or take over 1 s, out of about 600, {ROLLOUTS}"),
-    "hook_downloads": Row("rollout", "", True, f"Broken 8 s downloads, out of about 50, {ROLLOUTS}"),
+    "hook_requests": Row("rollout", "", True, "Failed or slow requests in pod rollouts, of about 600"),
+    "hook_downloads": Row("rollout", "", True, "Broken downloads in pod rollouts, of about 50"),
     "hook_requests_total": Row("rollout", "", False, "All requests in those rollouts"),
     "hook_downloads_total": Row("rollout", "", False, "All downloads in those rollouts"),
-    "no_hook_requests": Row("rollout", "", False, "Requests that fail or take over 1 s in two such rollouts without the hook"),
-    "no_hook_downloads": Row("rollout", "", False, "Broken downloads in two such rollouts without the hook"),
-    "connections": Row("idle", "", True, "API server connections of the whole installation on three idle nodes"),
+    "no_hook_requests": Row("rollout", "", False, "Failed or slow requests in rollouts without a preStop hook"),
+    "no_hook_downloads": Row("rollout", "", False, "Broken downloads in rollouts without a preStop hook"),
+    "connections": Row("idle", "", True, "API server connections on three idle nodes"),
     "speaker_connections": Row("idle", "", False, "API server connections of one speaker"),
-    "requests": Row("idle", "", True, "API requests per hour of the whole installation on three idle nodes"),
+    "requests": Row("idle", "", True, "API requests per hour on three idle nodes"),
     "speaker_requests": Row("idle", "", False, "API requests per hour of one speaker"),
-    "packets": Row("idle", "", True, "Packets per second that each of three idle nodes sends"),
+    "packets": Row("idle", "", True, "Packets per second from an idle node"),
 }
 OURS, THEIRS = "metallb-c", "MetalLB"
 

@@ -10,6 +10,7 @@ import pytest
 
 from tests.bench.compare.site import AuditedCluster
 from tests.cluster import traffic
+from tests.cluster.images import PROJECT
 from tests.cluster.workloads import ready
 from tests.e2e.install.bare import bare_images, elected, preassigned_ips
 from tests.e2e.install.chart_lab import cluster_fixture, environment  # noqa: F401
@@ -156,8 +157,10 @@ def test_readme_and_undoing_one_pod(site):
     site.run(docs.commands(PAGE, "Replace one pod first")[0], undo)
     site.wait_for(THEIRS)
     *there, back = docs.commands("../README", "Try it in MetalLB")
-    site.run(*there)
-    site.wait_for("metallb-c:0.1.0")
+    site.run("kubectl delete -f metallb-c-speaker-only.yaml", f"cd {PROJECT}", *there)
+    site.wait_for("metallb-c:latest")  # what the README's hack/image builds
+    # A kubelet would try to pull that tag, unless the DaemonSet keeps the policy that its first image implied.
+    assert {pod["spec"]["containers"][0]["imagePullPolicy"] for pod in site.speakers().values()} == {"IfNotPresent"}
     site.run(back)
     site.wait_for(THEIRS)
 
