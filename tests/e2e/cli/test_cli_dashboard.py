@@ -32,7 +32,7 @@ def page(lab):
 
 
 def service_text(key):
-    return f"document.querySelector('.service[data-key=\"{key}\"]')?.innerText ?? ''"
+    return f"(document.querySelector('.service[data-key=\"{key}\"]')?.innerText ?? '')"
 
 
 def wait_neighbor(client, address, old):
