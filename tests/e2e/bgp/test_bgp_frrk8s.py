@@ -6,6 +6,7 @@ frr-k8s itself does not run. The tests install its CRD, including the defaults, 
 
 import base64
 import pathlib
+import time
 
 import pytest
 
@@ -20,6 +21,7 @@ from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM
 
 OTHER = "frr-k8s-system"
+WRITE_S = 2  # for the other speakers to write their objects after the first has
 
 
 @pytest.fixture(scope="module")
@@ -179,6 +181,8 @@ def test_peer_with_node_selector(crd_installed, lab):
     selector = {"matchLabels": {"kubernetes.io/hostname": chosen}}
     peer(lab, "192.0.2.1", nodeSelectors=[selector])
     lab.wait(lambda: set(specs(lab)) == {chosen}, 10, "an FRRConfiguration for the selected node only")
+    time.sleep(WRITE_S)
+    assert set(specs(lab)) == {chosen}
 
 
 def test_withdraw_annotation_deletes_the_objects(crd_installed, lab):

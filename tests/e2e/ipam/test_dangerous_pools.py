@@ -58,6 +58,7 @@ def test_node_ip_is_announced_only_by_its_node(lab):
         lab.service(f"web{i}", {"metallb.io/loadBalancerIPs": ip}, selector={"app": "web"},
                     ipFamilies=["IPv6" if ":" in ip else "IPv4"])
         lab.wait_event(f"web{i}", "nodeAssigned")
+        time.sleep(FIRST_ANNOUNCEMENT_S)
         assert all(f'"{node.name}"' in event["message"] for event in lab.events(f"web{i}", "nodeAssigned"))
         assert lab.owner(ip) is node
 
@@ -70,6 +71,7 @@ def test_pool_of_one_node_ip_is_served(lab):
     lab.service("web")
     assert lab.wait_addresses("web") == [node.plan.ip4]
     lab.wait_served(node.plan.ip4)
+    time.sleep(FIRST_ANNOUNCEMENT_S)
     assert lab.owner(node.plan.ip4) is node
 
 

@@ -52,6 +52,7 @@ def test_one_advertisement_for_all(lab):
 def test_internal_service_gets_no_public_ip(lab):
     lab.pool("internal", ["10.9.0.10/32"], serviceAllocation={"namespaces": [lab.namespace]})
     lab.pool("public")
+    lab.wait(lambda: lab.api.get("IPAddressPool", "public", SYSTEM).get("status"), 30, "the operator to load the public pool")
     lab.service("web", ipFamilyPolicy="PreferDualStack")
     assert lab.wait(lambda: lab.addresses("web"), 30, "an IP") == ["10.9.0.10"]
 
