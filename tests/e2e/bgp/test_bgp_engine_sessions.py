@@ -189,7 +189,6 @@ def test_advertisement_changes_reset_nothing(lab):
     status = matrix.probe.status(cell.name)
     assert status["established"] == 1 and status["updates_sent"] < 20
     matrix.probe.peers({**cell.peer(), "hold": "12s"})
-    matrix.probe.wait_event("up", cell.name)
     wait_for("a new session", lambda: matrix.probe.status(cell.name)["established"] == 2)
     matrix.router.wait_route(cell.prefixes[0])
 

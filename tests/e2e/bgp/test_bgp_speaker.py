@@ -149,7 +149,7 @@ def test_as_mismatch_reports_both_numbers(frr_backend, lab, router):
         return [line for line in lines if line.get("peer") == "tor" and "64999" in line.get("error", "")]
 
     line = lab.wait(logged, 15, "the reason in the log")[0]
-    assert "64999" in line["error"] and str(ASN) in line["error"]
+    assert str(ASN) in line["error"]
     lab.wait(
         lambda: [
             event

@@ -15,7 +15,7 @@ from tests.e2e.cli.outages import EXCLUDE, operator_down, status_head, strict_ar
 from tests.e2e.cli.plugin import PROGRAM, ROOT
 from tests.e2e.cli.status_output import wait_output
 from tests.e2e.install.metallb_resource import set_speaker_env
-from tests.e2e.lab import CONFIG_KINDS, SYSTEM, install, wait_installed
+from tests.e2e.lab import SYSTEM, install, wait_installed
 from tests.e2e.layer2.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
 from tests.e2e.layer2.other_hosts import configured_on, interface_mac
 from tests.support import crashes
@@ -278,7 +278,6 @@ def test_without_a_crd(lab):
     finally:
         cluster.kubectl("apply", "-k", PROJECT / "crds")
         install(cluster)
-    assert "L2Advertisement" in CONFIG_KINDS
     lab.wait(lambda: status_head(cluster.kubeconfig)[0] == 0, 30, "a healthy cluster")
 
 

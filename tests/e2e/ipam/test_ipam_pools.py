@@ -99,8 +99,8 @@ def test_counters_in_kubectl_get(lab):
         return lab.api.get("IPAddressPool", "counted", SYSTEM).get("status") == expected
 
     lab.wait(status, 5, "the counters")
-    output = lab.cluster.kubectl("-n", SYSTEM, "get", "ipaddresspools", "counted", "-o", "yaml")
-    assert "assignedIPv4: 3" in output
+    output = lab.cluster.kubectl("-n", SYSTEM, "get", "ipaddresspools", "counted", "--no-headers")
+    assert output.split()[-2:] == ["3", "5"], output
     lab.api.delete("Service", "a", lab.namespace)
     expected.update(assignedIPv4=2, availableIPv4=6)
     lab.wait(status, 5, "the counters after a delete")

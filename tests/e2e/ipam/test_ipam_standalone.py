@@ -10,6 +10,7 @@ import pytest
 from tests.bench.operator_bench import Operator, pool, service
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT
+from tests.cluster.workloads import wait_established
 from tests.e2e.lab import SYSTEM, in_range, ingress_of
 
 STATUS_WRITTEN = {"method": "PATCH", "path": "/services/.*/status"}
@@ -21,7 +22,7 @@ def control():
     with Cluster(nodes=0, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
-        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
+        wait_established(cluster, "crd", "--all")
         cluster.kubectl("create", "serviceaccount", "root", "-n", SYSTEM)
         cluster.kubectl("create", "clusterrolebinding", "root", "--clusterrole=cluster-admin", f"--serviceaccount={SYSTEM}:root")
         yield cluster
