@@ -46,7 +46,9 @@ def assert_references(release, image, imported_as):
     for text in texts:
         found = {name.replace(f":{release.version}@", "@") for name in re.findall(r' image: "?([^"\s]+)', text)}
         assert found == {f"{image}@{release.digest}"}
-    for path in release.directory.glob("*.tar"):
+    archives = list(release.directory.glob("*.tar"))
+    assert archives
+    for path in archives:
         with tarfile.open(path) as archive:
             entries = json.load(archive.extractfile("index.json"))["manifests"]
         names = {entry["annotations"]["io.containerd.image.name"] for entry in entries}

@@ -121,7 +121,7 @@ def test_notification_flood(lab, good):
         wait_for("attempts", lambda: bad.connections > 1)
         assert bad.connections < 10 + 2 * FLOOD_S
     failures = [e for e in lab.probe.events if e["event"] == "failed" and e["peer"] == "bad"]
-    assert len({e["text"] for e in failures}) == len(failures)  # each reason is reported once
+    assert len({e["text"] for e in failures}) == len(failures) > 0  # each reason is reported once
 
 
 def test_notification_flood_on_inbound_connections(lab, good):

@@ -67,7 +67,7 @@ def check_next_hop(cell, prefix, hops):
         assert any(hop.startswith("fe80:") for hop in hops), hops
     elif cell.family == "dual" and ":" in prefix and cell.session == "multihop":
         # any address of the session's egress interface
-        assert all(hop.startswith(("fd77:", "fd78:")) for hop in hops), hops
+        assert hops and all(hop.startswith(("fd77:", "fd78:")) for hop in hops), hops
     else:
         over_v6 = cell.over_v6 or ":" in prefix
         assert hops == {cell.local6 if over_v6 else cell.local4}

@@ -62,9 +62,9 @@ def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):
 
     # Other peers can still be changed, and fixing the password restores the session.
     peer(lab, "192.0.2.2", "late")
-    lab.wait(lambda: all("late" in item["status"]["peers"] for item in statuses(lab).values()), 10, "the added peer")
+    lab.wait(lambda: ["late" in item["status"]["peers"] for item in statuses(lab).values()] == [True] * 3, 10, "the added peer")
     lab.api.delete("BGPPeer", "late", SYSTEM)
-    lab.wait(lambda: all("late" not in item["status"]["peers"] for item in statuses(lab).values()), 10, "removal of the peer")
+    lab.wait(lambda: ["late" in item["status"]["peers"] for item in statuses(lab).values()] == [False] * 3, 10, "removal of the peer")
     secret(lab, "right")
     wait_sessions(lab, with_md5)
     assert drops(good, lab) == drops(with_md5, lab) == [1, 0, 0]

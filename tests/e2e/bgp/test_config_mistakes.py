@@ -52,8 +52,8 @@ def assert_reported(lab, kind, name):
 
 def predictions(lab):
     """Returns what `why` and `plan` show for the Service web."""
-    planned = json.loads(plugin(lab, "plan", "--cluster", "-o", "json")[1])["services"]
-    return [json.loads(plugin(lab, "why", f"{lab.namespace}/web", "-o", "json")[1]), *(s for s in planned if s["name"] == "web")]
+    (planned,) = [s for s in json.loads(plugin(lab, "plan", "--cluster", "-o", "json")[1])["services"] if s["name"] == "web"]
+    return [json.loads(plugin(lab, "why", f"{lab.namespace}/web", "-o", "json")[1]), planned]
 
 
 @pytest.fixture(name="routed")
