@@ -43,6 +43,7 @@ def test_410_in_the_middle_of_a_list(api, probe):
     api.script.append(Step(lambda r: r.respond(410, gone), matching=lambda r: "continue" in r.query))
     p = probe(api.url, "watch", "services")
     p.wait("synced 700")
+    assert not api.script, "the client never got the 410"
     assert sum(line.startswith("add") for line in p.stop()) == 700
 
 

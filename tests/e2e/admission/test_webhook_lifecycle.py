@@ -198,9 +198,7 @@ def test_configuration_is_restored(registered):
     wait_registered(registered, 30)
     # The operator also restores a cleared CA bundle.
     patch = [{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": ""}]
-    registered.kubectl(
-        "patch", "validatingwebhookconfiguration", CONFIGURATION, "--type=json", "-p", json.dumps(patch), check=False
-    )
+    registered.kubectl("patch", "validatingwebhookconfiguration", CONFIGURATION, "--type=json", "-p", json.dumps(patch))
     registered.wait_for(lambda: len(bundle(registered)) == 1 and all(bundle(registered)), 15, "one CA bundle")
     registered.wait_for(lambda: rejects_invalid_pool(registered), 15, "rejection of an invalid pool")
 

@@ -162,8 +162,10 @@ class RouteWatch(threading.Thread):
         return self
 
     def __exit__(self, *exc):
+        was_polling = self.is_alive()
         self._stopping.set()
         self.join()
+        assert was_polling, "an exception ended the polling of the route"
 
 
 def peer_events(lab, name, *words):
