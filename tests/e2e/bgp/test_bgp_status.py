@@ -80,9 +80,10 @@ def test_only_a_lost_session_is_logged_as_an_error(lab, router):
     frr = router()
     peer(lab, frr.machine.ip4, "removed")
     wait_state(lab, "Established", timeout=40)
+    earlier = levels("removed")
     lab.api.delete("BGPPeer", "removed", SYSTEM)
     lab.wait(lambda: not sessions(lab), 20, "no BGPSession without a BGPPeer")
-    assert "info" in lab.wait(lambda: levels("removed"), 20, "the log entries")
+    assert lab.wait(lambda: levels("removed") - earlier, 20, "the log entries") == {"info"}
     peer(lab, frr.machine.ip4, "lost")
     wait_state(lab, "Established", timeout=40)
     frr.kill()

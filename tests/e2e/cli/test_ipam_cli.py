@@ -103,7 +103,7 @@ def test_missing_file():
     assert run("validate", "/no/such/file")[0] == 2
 
 
-def test_ten_thousand_pools_in_a_few_seconds():
+def test_overlap_among_ten_thousand_pools():
     many = "".join(
         f"---\n{{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {{name: p{i}, namespace: {NS}}},"
         f" spec: {{addresses: [10.{i // 256}.{i % 256}.0/24]}}}}\n"
