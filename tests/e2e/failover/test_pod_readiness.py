@@ -91,5 +91,7 @@ def test_speaker_can_write_only_its_own_report(lab, manifest):
     status, state = token.request("PATCH", path, {"metadata": metadata}, PATCH)
     assert status == 200 and ANNOTATION not in state["metadata"].get("annotations", {})
     for policy in "metallb-pod-readiness", "metallb-down-reports":
+        lab.wait(lambda: lab.cluster.kubectl("get", "validatingadmissionpolicy", policy, "-o", "jsonpath={.status.observedGeneration}"),
+                 60, f"the type check of {policy}")
         assert lab.cluster.kubectl("get", "validatingadmissionpolicy", policy, "-o",
                                    "jsonpath={.status.typeChecking.expressionWarnings}") == ""

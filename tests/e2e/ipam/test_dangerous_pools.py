@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from tests.e2e.lab import SYSTEM
-from tests.e2e.layer2.announcements import FIRST_ANNOUNCEMENT_S
+from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
 
 
 def warnings(lab, addresses):

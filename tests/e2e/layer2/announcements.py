@@ -5,7 +5,6 @@
 from tests.e2e.lab import SYSTEM
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
-FIRST_ANNOUNCEMENT_S = 2  # A new VIP is announced only after kube-proxy has had time to sync.
 
 
 def announce_service(lab, **service):

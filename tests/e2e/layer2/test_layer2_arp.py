@@ -8,7 +8,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.layer2.announcements import FIRST_ANNOUNCEMENT_S
+from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
 
 
 @pytest.fixture(name="web")

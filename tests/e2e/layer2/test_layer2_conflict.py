@@ -11,6 +11,7 @@ import pytest
 from tests.cluster import traffic
 from tests.e2e.layer2.announcements import label_node, statuses
 from tests.e2e.layer2.other_hosts import configured_on, interface_mac
+from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
 
 SUPPRESSED = "AnnouncementSuppressed"
 
@@ -55,7 +56,7 @@ def test_yield_policy_does_not_announce_an_ip_in_use(lab):
                     f"event about {address}",
                 )
             assert all(mac in e["message"] and "interface eth0" in e["message"] for e in lab.events("web", SUPPRESSED))
-            time.sleep(1)
+            time.sleep(FIRST_ANNOUNCEMENT_S)
             assert set(client.arping(v4)) == {mac}
             assert set(client.ndisc(v6)) == {mac}
             assert statuses(lab) == [] and lab.events("web", "nodeAssigned") == []

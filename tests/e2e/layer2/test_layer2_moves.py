@@ -12,6 +12,7 @@ import pytest
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM
 from tests.e2e.layer2.announcements import announce_service, label_node, statuses
+from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
 
 # A move without a handover would take about 5 s. A loaded machine may delay a probe by a few tenths of a second.
 HANDOVER_S = 1.5
@@ -96,6 +97,7 @@ def test_interfaces_of_the_advertisement(lab):
     event = lab.wait_event("web", "announceFailed")
     assert address in event["message"] and event["type"] == "Warning"
     assert "eth0" in event["message"].partition("the L2Advertisements name none0, but the node has ")[2]
+    time.sleep(FIRST_ANNOUNCEMENT_S)
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.api.patch("L2Advertisement", "l2", {"spec": {"interfaces": ["none0", "eth0"]}}, SYSTEM)
     lab.wait_single_owner(address, 5)

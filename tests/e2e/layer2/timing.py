@@ -4,6 +4,7 @@
 
 from tests.e2e.lab import wait_installed
 
+FIRST_ANNOUNCEMENT_S = 2  # A new VIP is announced only after kube-proxy has had time to sync.
 PREEMPTION_S = 10  # how long after a speaker's start it may hand VIPs to a better-ranked node
 
 

@@ -144,3 +144,5 @@ def test_rotate_the_key(net):
 
     cp3.key_file.write_text(net.key)
     cp1.wait_problem("heartbeats from cp3 fail authentication")
+    # cp2 changed its key earlier, so a failure of the new key would have been reported by now.
+    assert "heartbeats from cp2 fail authentication" not in "\n".join(cp1.status("problems", "message"))
