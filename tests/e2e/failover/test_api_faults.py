@@ -143,6 +143,7 @@ def test_api_server_restart(lab):
         with traffic.Load(lab.cluster.client(), [(address, 80)], rate=20) as load:
             lab.cluster.restart_api(down_s=2)
             allocate(lab, "after", 30)
+        lab.wait(lambda: probe.owner(address), 30, "an ARP reply")
     assert load.failed() == []
     assert probe.longest_gap(address) < 2
     assert lab.addresses("web") == [address]

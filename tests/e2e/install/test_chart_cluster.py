@@ -532,6 +532,7 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, installer, 
             shell(cluster, line)
         cluster.wait_for(lambda: all_speakers_upstream(cluster), 90, "the rollback")
         assert_undisturbed()
+        cluster.wait_for(lambda: all(map(probe.owner, assigned[:4])), 30, "ARP replies")
     assert_only_metallbs_fields(cluster, original)
     gaps = [probe.longest_gap(address) for address in assigned[:4]]
     print(f"{len(load.requests)} requests, none failed, {load.resets} retried; longest gap in ARP replies: {max(gaps):.2f} s")

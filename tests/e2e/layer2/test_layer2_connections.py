@@ -35,6 +35,7 @@ class Monitor:
     """Holds connections open and records which nodes reply to ARP and NDP."""
 
     def __init__(self, lab, addresses):
+        self._lab = lab
         client = lab.cluster.client()
         v4 = [address for address in addresses if ":" not in address]
         v6 = [address for address in addresses if ":" in address]
@@ -48,8 +49,12 @@ class Monitor:
         return self
 
     def __exit__(self, *exc):
-        for worker in (*self.probes, self.streams):
-            worker.__exit__(*exc)
+        try:
+            if exc[0] is None:  # A gap counts only once a reply has ended it.
+                self._lab.wait(lambda: all(probe.owner(vip) for probe in self.probes for vip in probe.replies), 30, "ARP and NDP replies")
+        finally:
+            for worker in (*self.probes, self.streams):
+                worker.__exit__(*exc)
 
     def check(self, what):
         """Asserts that no VIP moved and no connection was dropped."""

@@ -65,6 +65,7 @@ def test_speaker_deleted_moves_nothing(lab):
         time.sleep(0.3)
         lab.api.delete("Pod", pods[0]["metadata"]["name"], SYSTEM)
         time.sleep(4)
+        lab.wait(lambda: probe.owner(address), 30, "an ARP reply")
     assert probe.longest_gap(address) < HANDOVER_S
     assert {mac for _, mac in probe.replies[address]} == {owner.mac}
 
