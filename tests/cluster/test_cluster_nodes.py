@@ -51,10 +51,12 @@ def test_frozen_node(cluster):
 def test_pods_survive_api_server_restart(cluster):
     cluster.apply(workloads.deployment("kept"))
     before = {pod["metadata"]["uid"] for pod in workloads.wait_ready(cluster, "kept", 3)}
+    pids = {item["pid"] for item in cluster.containers("default", "kept-")}
     cluster.restart_api(down_s=1)
     cluster.wait_for(lambda: all(map(cluster.node_ready, cluster.nodes)), 20, "all nodes Ready")
     after = {pod["metadata"]["uid"] for pod in workloads.wait_ready(cluster, "kept", 3)}
     assert before == after
+    assert len(pids) == 3 and {item["pid"] for item in cluster.containers("default", "kept-")} == pids
     cluster.kubectl("scale", "deployment", "kept", "--replicas=1")
     workloads.wait_ready(cluster, "kept", 1, timeout=40)
     workloads.remove(cluster, "kept")

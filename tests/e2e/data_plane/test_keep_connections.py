@@ -558,7 +558,7 @@ def test_throughput(lab, keep_connections):
         for node in lab.cluster.nodes:
             node.ns.run(["tc", "qdisc", "delete", "dev", "eth0", "root"])
     print(f"throughput of one VIP over links of 20 Mbit/s: {rates[0]:.1f} Mbit/s, spread {rates[1]:.1f} Mbit/s")
-    assert rates[1] >= 2.5 * rates[0]
+    assert rates[1] >= 2.5 * rates[0] > 0
 
 
 @pytest.mark.full

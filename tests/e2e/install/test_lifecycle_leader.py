@@ -116,13 +116,17 @@ def check_cut_off(ha_lab, number):
     leader, old = ha_lab.wait(ha_lab.leader, 20, "a leader"), ha_lab.holder()
     plan = ha_lab.cluster.plan
     ip_route = ["nsenter", "-t", str(leader["pid"]), "-n", "ip", "route"]
+
+    def step_downs():
+        return sum(isinstance(line, dict) and line["msg"] == "stopped leading" for _, line in ha_lab.log_lines(leader["pod"]))
+
+    before = step_downs()
     ha_lab.cluster.host.run([*ip_route, "add", "blackhole", f"{plan.control4}/32"])
     try:
         ha_lab.service(f"cut{number}")
         _, seconds = ha_lab.wait_other_holder(old, TAKE_OVER_S + 10)
         ha_lab.wait_addresses(f"cut{number}")
-        lines = [line for source, line in ha_lab.log_lines(leader["pod"]) if isinstance(line, dict)]
-        assert any(line["msg"] == "stopped leading" for line in lines)
+        assert step_downs() > before
         print(f"taken over after {seconds:.1f} s")
     finally:
         ha_lab.cluster.host.run([*ip_route, "del", "blackhole", f"{plan.control4}/32"], check=False)

@@ -76,6 +76,7 @@ def test_invalid_value_is_rejected(installed):
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
         "-p", '{"spec":{"speakerConfig":{"heartbeatTimeout":"30ms"}}}',
     )  # fmt: skip
+    assert result[0] == 1, result
     assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to' in str(result)
     assert speaker_daemonset(installed)["metadata"]["generation"] == before
 

@@ -174,8 +174,8 @@ def test_foreign_gratuitous_arp(lab, web):
             for _ in range(5):
                 sock.send(traffic.arp_frame(sock.getsockname()[4], web, web))
 
-    other_host.ns.call(claim)
     pid = lab.speaker(owner.name)["pid"]
+    other_host.ns.call(claim)
     time.sleep(0.5)
     assert lab.speaker(owner.name)["pid"] == pid
     assert lab.owner(web) is not None
