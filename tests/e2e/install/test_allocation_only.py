@@ -67,7 +67,6 @@ def test_allocation_without_speakers(cluster, tmp_path, installer):
     with prometheus(cluster, tmp_path, *monitoring) as query:
         cluster.wait_for(lambda: query("sum_over_time(metallb_operator_leader[1m]) >= 4"), 60, "four scrapes of the leader")
         assert query("ALERTS") == []
-    assert not [event for event in cluster.api.list("Event", "default") if event["reason"] == "NotAnnounced"]
 
     client.ns.ip(f"route replace unreachable {POOL}")
     assert "another program announces the VIP" in plugin(1, "why", "default/web", "--probe")

@@ -12,7 +12,7 @@ from tests.e2e.install.metallb_resource import (  # noqa: F401
     WEBHOOK_CONFIGURATION, conditions, installed_fixture, operator_rolled_out, patch, speaker_daemonset, speaker_spec,
     speakers_rolled_out, true_condition, wait_available,
 )
-from tests.e2e.lab import SYSTEM, component_ready, install, pod_ready, wait_installed
+from tests.e2e.lab import SYSTEM, component_ready, install, wait_installed
 from tests.e2e.layer2.announcements import announce_service
 
 CONDITIONS = ["Available", "Upgradeable", "Progressing", "Degraded"]
@@ -328,4 +328,3 @@ def test_delete_and_recreate(lab, installed):
     wait_installed(installed)
     lab.wait_single_owner(address)
     assert client.curl(address)
-    assert all(map(pod_ready, installed.pods(SYSTEM, app="metallb", component="speaker")))

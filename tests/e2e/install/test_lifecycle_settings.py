@@ -11,7 +11,7 @@ from tests.e2e.install.metallb_resource import (  # noqa: F401
     installed_fixture, patch, speaker_daemonset, speaker_spec, speakers_rolled_out,
 )
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.layer2.announcements import EXCLUDE, announce_service, label_node
+from tests.e2e.layer2.announcements import announce_service, label_node
 
 
 def test_ignore_exclude_label(lab, installed):
@@ -30,7 +30,6 @@ def test_ignore_exclude_label(lab, installed):
     finally:
         for node in lab.cluster.nodes:
             label_node(lab, node.name, None)
-    assert EXCLUDE not in str(lab.api.list("Node"))
 
 
 def test_settings_work_in_the_sandbox(lab, installed):

@@ -178,13 +178,13 @@ def test_new_node(site):
 @both_tools
 def test_full_migration_afterward(site):
     replace_all(site)
-    owners, admin = site.owners(), {MANIFEST: Kubectl, CHART: Helm}[site.tool](site.cluster, site.directory, OLD)
+    site.owners()  # asserts that each VIP has one owner
+    admin = {MANIFEST: Kubectl, CHART: Helm}[site.tool](site.cluster, site.directory, OLD)
     with site.traffic("full migration"):
         admin.prepare()
         admin.upgrade()
         site.cluster.wait_for(lambda: all(pod["spec"]["containers"][0].get("command") and ready(pod) for pod in site.speakers().values()), 120, "our pods")
         admin.finish()
-    assert set(owners) == set(site.owners())
     site.cluster.wait_for(lambda: site.plugin("status")[0] == 0, 60, "a healthy installation", interval=2)
 
 

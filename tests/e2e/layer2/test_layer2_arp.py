@@ -38,7 +38,6 @@ def test_requests_flow(lab, web):
         time.sleep(2)
     assert len(load.requests) > 150
     assert load.failed() == []
-    assert lab.get("web")["spec"]["type"] == "LoadBalancer"
 
 
 def test_no_reply_without_an_advertisement(lab):

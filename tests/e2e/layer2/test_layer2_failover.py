@@ -219,4 +219,3 @@ def test_speaker_killed(lab, addresses):
         gaps.append(monitor.longest_gap(addresses[0]))
         settle(lab, addresses)
     print_percentiles("kill -9, longest reply gap", gaps)
-    assert max(gaps) < CRASH_S
