@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other processes on a node that connect to the router: a BGP daemon, and programs that are none."""
 
+import concurrent.futures
 import contextlib
 import socket
 import struct
@@ -77,12 +78,12 @@ def routes_kept(router, *prefixes):
         while not done.wait(0.2):
             sample()
 
-    thread = threading.Thread(target=run)
-    thread.start()
-    try:
-        yield
-    finally:
-        done.set()
-        thread.join()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        sampler = pool.submit(run)
+        try:
+            yield
+        finally:
+            done.set()
+    sampler.result()
     sample()
     assert not any(samples), f"routes were missing in {sum(map(bool, samples))} of {len(samples)} samples"
