@@ -273,9 +273,10 @@ static void core_kinds_are_decoded(void **state)
 
 	struct pod *p = decode_ok(
 		API_POD, "{" META ",'spec':{'nodeName':'w'},'status':{'podIPs':[{'ip':'10.0.0.1'}],"
-			 "'conditions':[{'type':'Ready','status':'True'}]}}");
+			 "'conditions':[{'type':'Ready','status':'True',"
+			 "'reason':'" POD_REASON_NODE_DOWN "'}]}}");
 
-	assert_true(p->ready);
+	assert_true(p->ready && !p->marked_not_ready); /* The reason is left over. */
 	assert_string_equal(p->pod_ips.items[0], "10.0.0.1");
 	assert_string_equal(p->phase, "");
 	api_object_free(&p->obj);

@@ -1661,6 +1661,10 @@ cases:
     exit: 0
     facts: {kube-proxy: *ipvs, configurationstates: {items: [*n1-ignores]}}
     names: ["WARN mode ipvs without strictARP: n2 may reply", "Fix: kubectl metallb doctor --fix strict-arp"]
+  - id: no-strict-arp-before-a-vip-is-announced
+    exit: 1
+    facts: {kube-proxy: *ipvs, configurationstates: {items: []}, servicel2statuses: {items: []}}
+    contains: "WARN mode ipvs without strictARP"
   - id: no-strict-arp-without-speakers
     exit: 1
     facts: {kube-proxy: *ipvs, daemonsets: {items: []}}

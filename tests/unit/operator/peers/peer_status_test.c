@@ -209,6 +209,10 @@ static void test_node_errors(void **ctx)
 	    PEER(",'status':{'establishedSessions':1,'totalSessions':2,'nodeErrors':["
 		 "{'node':'node2','reason':'DuplicatePeer','message':'e2'}]}"));
 	expect(lab, "");
+	put_down(lab, 2, "ForeignSession");
+	expect(lab, "tor/status {\"status\":{\"establishedSessions\":1,\"totalSessions\":2,"
+		    "\"nodeErrors\":["
+		    "{\"node\":\"node2\",\"reason\":\"ForeignSession\",\"message\":\"e2\"}]}}\n");
 	put_down(lab, 2, "");
 	expect(lab, "tor/status {\"status\":{\"establishedSessions\":1,\"totalSessions\":2,"
 		    "\"nodeErrors\":null}}\n");

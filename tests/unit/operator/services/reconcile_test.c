@@ -32,6 +32,7 @@ struct lab {
 	struct buf patches;        /* summary of each Service patch */
 	struct buf messages;       /* of the conditions in those patches */
 	struct buf other_requests; /* keys of all other requests */
+	struct buf state;          /* bodies of the requests for the ConfigurationState */
 	unsigned enqueued;         /* times that a Service was enqueued */
 	bool drops_conditions;
 	usec_t now;
@@ -120,6 +121,7 @@ static void lab_free(struct lab *lab)
 	buf_fini(&lab->patches);
 	buf_fini(&lab->messages);
 	buf_fini(&lab->other_requests);
+	buf_fini(&lab->state);
 	free(lab);
 }
 
@@ -172,6 +174,8 @@ static void respond(struct lab *lab, unsigned kind, const char *key, struct writ
 	} else {
 		buf_printf(&lab->other_requests, "%s ", key);
 	}
+	if (kind == RECONCILE_STATE)
+		buf_add_str(&lab->state, buf_str(&step->body));
 	if (kind == RECONCILE_SERVICES && lab->drops_conditions)
 		json_object_object_del(kube_json_get(body, "status"), "conditions");
 	writer_fsm_done(lab->writers[kind], key, &result, lab->now);
@@ -539,6 +543,25 @@ static void test_invalid_pool_event_repeats(void **ctx)
 	lab_free(lab);
 }
 
+/* The ConfigurationState lists each error, and does so again after it has been deleted. */
+static void test_configuration_state(void **ctx)
+{
+	static const char error[] = "\"errors\":[{\"kind\":\"IPAddressPool\",\"name\":\"pool\"";
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put_pool(lab, 1, "nonsense", 0);
+	put(lab, API_CONFIGURATIONSTATE, "{'metadata':{'namespace':'" NS "','name':'controller'}}");
+	mark_synced(lab);
+	run(lab, 2 * S);
+	assert_non_null(strstr(buf_str(&lab->state), error));
+	buf_clear(&lab->state);
+	cache_remove(lab->cache, API_CONFIGURATIONSTATE, NS "/controller");
+	run(lab, 2 * S);
+	assert_non_null(strstr(buf_str(&lab->state), error));
+	lab_free(lab);
+}
+
 /*
  * An invalid pool keeps its last valid spec. If the pool was never valid, Services keep their IPs.
  */
@@ -727,6 +750,7 @@ int main(void)
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_restored_service_is_counted),
 		cmocka_unit_test(test_invalid_pool_event_repeats),
+		cmocka_unit_test(test_configuration_state),
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_a_draining_leader_stops_allocating),

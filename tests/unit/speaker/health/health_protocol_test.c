@@ -950,6 +950,20 @@ static void test_ethernet_only_peer(void **state)
 	assert_sent(A, .direct = 1, .relayed = 1, .frames = 1);
 }
 
+/* A restarting peer is silent without becoming Suspect, which shows nothing about IP. */
+static void test_silent_peer_is_no_third_node(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->path = ETHERNET;
+	B->replies = false;
+	run(POLL_AFTER(TIMEOUT));
+	health_echo_reply(rig.h, &B->addr, rig.now);
+	run(POLL_AFTER(TIMEOUT) + 200 * MS);
+	assert_int_equal(node(B)->state, NODE_RESTARTING);
+	assert_false(A->last.flags & HEARTBEAT_HAS_IP);
+}
+
 static void test_isolation(void **state)
 {
 	(void)state;
@@ -1877,6 +1891,7 @@ int main(void)
 		TEST(test_former_ip_in_gossip_is_no_blocked_port),
 		TEST(test_blocked_gossip_port),
 		TEST(test_ethernet_only_peer),
+		TEST(test_silent_peer_is_no_third_node),
 		TEST(test_isolation),
 		TEST(test_isolation_needs_a_ready_peer),
 		TEST(test_echo_reply_counts_only_during_a_poll),

@@ -392,6 +392,9 @@ static void test_termination_with_slow_response(void **ctx)
 		run(lab, 3 * S);
 		assert_undecided(lab);
 		pod_respond(lab, cases[i].status, cases[i].body);
+		/* The response takes effect at once, not at the next tick. */
+		assert_int_equal(sessions_get_mode(plan_context(lab->plan)->sessions),
+				 cases[i].mode);
 		assert_exits(lab, cases[i].mode);
 	}
 }
@@ -579,6 +582,23 @@ static void test_cluster_node_is_no_conflict(void **ctx)
 		run(lab, 4 * S);
 	}
 	assert_string_equal(buf_str(&lab->events), "");
+	lab_free(lab);
+}
+
+/* The flag makes nodes that do not see MetalLB's speaker themselves elect as it does. */
+static void test_peer_without_heartbeats_is_advertised(void **ctx)
+{
+	struct lab *lab = lab_new();
+	struct health *health = plan_context(lab->plan)->health;
+	struct health_member peer = {
+		"node2", {IP_V4, {10, 0, 0, 2}}, GOSSIP_ALIVE, .no_heartbeats = true};
+
+	(void)ctx;
+	run(lab, S);
+	assert_false(health_self(health)->status.flags & FLAG_HASH_ELECTION);
+	health_set_members(health, &peer, 1, lab->now);
+	run(lab, S);
+	assert_true(health_self(health)->status.flags & FLAG_HASH_ELECTION);
 	lab_free(lab);
 }
 
@@ -1121,6 +1141,31 @@ static void test_label_keys(void **ctx)
 	lab_free(lab);
 }
 
+static void test_vip_stays_until_its_last_service_is_deleted(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_ENDPOINTSLICE,
+	    "{'metadata':{'namespace':'d','name':'dns-1','labels':{'kubernetes.io/service-name':"
+	    "'dns'}},'addressType':'IPv4','endpoints':[{'addresses':['10.1.0.2']}]}");
+	put(lab, API_SERVICE,
+	    "{'metadata':{'namespace':'d','name':'dns'},'spec':{" LB "},'status':{"
+	    "'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}");
+	run(lab, 20 * S);
+	lab->frames = 0;
+	cache_remove(lab->cache, API_SERVICE, "d/dns");
+	for (int i = 0; i < 100; i++) {
+		run(lab, 10 * MS);
+		assert_true(replies_to_arp(lab));
+	}
+	assert_int_equal(lab->frames, 0); /* A new takeover would send gratuitous ARP. */
+	cache_remove(lab->cache, API_SERVICE, "d/web");
+	run(lab, S);
+	assert_false(replies_to_arp(lab));
+	lab_free(lab);
+}
+
 static void test_sharers_without_a_common_node_do_not_spin(void **state)
 {
 	static const struct {
@@ -1352,6 +1397,7 @@ static void test_peer_with_the_default_gateway(void **ctx)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_vip_stays_until_its_last_service_is_deleted),
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_readiness_awaits_passwords),
@@ -1368,6 +1414,7 @@ int main(void)
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_conflict_is_reported_while_it_lasts),
 		cmocka_unit_test(test_cluster_node_is_no_conflict),
+		cmocka_unit_test(test_peer_without_heartbeats_is_advertised),
 		cmocka_unit_test(test_conflict_beside_metallb),
 		cmocka_unit_test(test_no_interface),
 		cmocka_unit_test(test_vip_fault_lasts_as_long_as_its_cause),
