@@ -218,7 +218,7 @@ def test_claimed_addresses_are_defended(lab):
             for address in addresses:
                 claim(other_host, address)
             time.sleep(0.5)
-            if first:  # only the first claim is answered
+            if first:  # only the first claim gets a reply
                 assert {a: client.neighbor(a) for a in addresses} == owners
             first = False
     for address in addresses:
