@@ -189,6 +189,7 @@ def test_duplicate_peer(lab, router, stack):
         stack.callback(label, lab, node, {"example.com/tor": None})
         label(lab, node, {"example.com/tor": frr.machine.ip4})
     spec = {"myASN": MY_ASN, "peerASN": ASN, "peerAddressFrom": {"nodeLabel": "example.com/tor"}}
+    time.sleep(1)  # creationTimestamp has a resolution of one second, and the name breaks a tie
     lab.custom("BGPPeer", "racks", spec, "v1beta2")
     wait_sessions(lab, "racks", state="Down", reason="DuplicatePeer", duplicateOf="tor")
     assert_reported(lab, 1, "BGPPeer tor defines the same session", "delete one of the two BGPPeers", outage=False)
