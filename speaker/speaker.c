@@ -737,6 +737,7 @@ static void setup_plan(struct speaker *s)
 {
 	struct plan_spec plan = {
 		.opt = s->opt,
+		.uptime = clock_now(), /* On Linux, the monotonic clock starts at boot. */
 		.links = s->links,
 		.responder = s->responder,
 		.router = router_of(s),

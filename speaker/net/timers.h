@@ -55,6 +55,8 @@
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */
 #define PREEMPTION_PERIOD (300 * USEC_PER_SEC)
+/* the longest expected time from a node's boot to the start of its speaker, after a power cut */
+#define BOOT_PERIOD (900 * USEC_PER_SEC)
 /*
  * How long a node waits for a step of a handover: for the claim of the chosen node or of its
  * successor, or for the API server to confirm a takeover or report its cause.

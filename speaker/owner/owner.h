@@ -94,6 +94,7 @@ struct vip_input {
 	 * hands it over if a better-ranked node joins within PREEMPTION_PERIOD.
 	 */
 	bool cold_start;
+	bool just_booted; /* This speaker started within BOOT_PERIOD of its node. */
 	enum quorum quorum;
 	bool receives_alone; /* See responder_receives_alone(). */
 	/*

@@ -57,6 +57,7 @@ struct plan_context {
 	size_t n_nodes; /* cached Nodes, as of the last computation of the eligible nodes */
 	struct outbox *outbox;
 	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
+	bool just_booted;   /* See vip_input. */
 	bool first_pass_done;
 	/* The peers know that this speaker is ready, and it has their claims as of that time. */
 	bool joined;

@@ -30,6 +30,7 @@ struct plan;
 /* All pointers are borrowed and must outlive the plan. */
 struct plan_spec {
 	const struct speaker_options *opt;
+	usec_t uptime; /* time since the node booted */
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */

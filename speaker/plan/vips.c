@@ -463,6 +463,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
 		.cold_start = !ctx->first_pass_done || c->now - ctx->ready_since < START_WAIT,
+		.just_booted = ctx->just_booted,
 		/* The peers return one by one, so a majority is no evidence against the rest. */
 		.quorum = health_is_rejoining(ctx->health) ? QUORUM_MINORITY
 							   : health_quorum(ctx->health),

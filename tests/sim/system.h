@@ -131,6 +131,7 @@ struct host {
 	bool terminating, deleted;
 	usec_t present_at; /* when a speaker last ran that its peers can have heard */
 	unsigned met;      /* bit i: this speaker has run at the same time as one of node i */
+	usec_t booted_at;  /* 0 if the node booted long before the simulation began */
 	usec_t crashed_at; /* when a speaker last exited without a SIGTERM */
 	/*
 	 * No speaker ran for more than START_WAIT without an announced restart, and none has been

@@ -210,6 +210,7 @@ void node_power(struct sim *s, unsigned i, bool on)
 	sim_log(s, "node%u: power %s", i, on ? "on" : "off");
 	n->off = !on;
 	if (on) {
+		n->booted_at = s->now;
 		n->ready_at = s->now + rand_between(s, S, 5 * S);
 		n->start_at = n->ready_at + rand_between(s, 0, 5 * S);
 		proxy_start(s, i, n->ready_at - s->now);

@@ -657,6 +657,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 {
 	struct plan_spec plan = {
 		.opt = &n->opt,
+		.uptime = n->booted_at ? s->now - n->booted_at : USEC_NEVER,
 		.links = p->links,
 		.responder = p->responder,
 		.router = &p->router,

@@ -1130,6 +1130,31 @@ static void test_preemption_outlasts_a_lack_of_endpoints(void **state)
 	}
 }
 
+/* The last owner's kernel replies, but its speaker starts only after another node has taken over.
+ */
+static void test_late_owner_preempts_only_after_a_boot(void **state)
+{
+	(void)state;
+	for (int booted = 0; booted <= 1; booted++) {
+		struct lab *lab = lab_new();
+		struct member *c = &lab->nodes[C];
+
+		for (size_t i = 0; i < NODES; i++)
+			lab->nodes[i].in.cold_start = lab->nodes[i].stalled = true;
+		c->stalled = false;
+		c->in.last_owner = "a";
+		c->in.is_proxy = true;
+		c->in.just_booted = booted;
+		views_set(lab, "ac", "rx0");
+		assert_string_equal(run(lab, START_WAIT), "--P");
+		views_set(lab, "ac", "xx0");
+		assert_string_equal(run(lab, SEC), "--O");
+		starts(lab, A, "ac", "0x0");
+		assert_string_equal(run(lab, START_WAIT + SOON), booted ? "O--" : "--O");
+		lab_free(lab);
+	}
+}
+
 static void test_failover_ends_the_preemption(void **state)
 {
 	struct lab *lab = lab_cold_started_by_c();
@@ -1638,6 +1663,7 @@ int main(void)
 		cmocka_unit_test(test_better_node_does_not_call_off_a_preemption),
 		cmocka_unit_test(test_preemption_is_limited),
 		cmocka_unit_test(test_preemption_outlasts_a_lack_of_endpoints),
+		cmocka_unit_test(test_late_owner_preempts_only_after_a_boot),
 		cmocka_unit_test(test_failover_ends_the_preemption),
 		cmocka_unit_test(test_preemption_after_the_hash_election),
 		cmocka_unit_test(test_owner_without_an_ip_in_the_subnet_is_probed),
