@@ -27,6 +27,8 @@ CRASH_S = 12
 MAX_OVERLAP_S = 3
 HANDOVER_S = 2
 AFTER_S = 2
+# A new owner checks for an address conflict 5 to 15 s after its takeover. This is safely earlier.
+RECHECK_S = 4
 ALL_NODES = bytes.fromhex("ff020000000000000000000000000001")
 
 
@@ -63,9 +65,9 @@ class Monitor:
             elif (found := traffic.advertisement(frame)) and found[0] == ALL_NODES:
                 yield at, *found[1:]
 
-    def probed(self):
-        """Returns the MAC addresses that sent ARP probes for the IPv4 VIP."""
-        return {item.sender_mac for item in self.sniffer.arp("0.0.0.0") if item.target_ip == self.v4}
+    def probed(self, until):
+        """Returns the MAC addresses that sent ARP probes for the IPv4 VIP before the time `until`."""
+        return {item.sender_mac for item in self.sniffer.arp("0.0.0.0") if item.target_ip == self.v4 and item.at < until}
 
     def taken_over(self, since, old_mac):
         """Returns the times of another node's first IPv4 and IPv6 announcements, or None until both were seen."""
@@ -111,7 +113,8 @@ def measure(lab, addresses, what, fault, restore, bound):
                 restored = time.monotonic()
                 restore(owner)
             time.sleep(AFTER_S)
-        assert not monitor.probed(), "a takeover must not send ARP probes"
+        # The old owner may still be checking for a conflict after its own takeover in the previous run.
+        assert monitor.probed(takeover[0] + RECHECK_S) <= {owner.mac}, "a takeover must not send ARP probes"
         if bound == CRASH_S:
             new = [line for line in failures(lab) if line not in before and line["node"] == owner.name]
             assert any((line["from"], line["to"]) == ("Suspect", "Down") for line in new), new
