@@ -87,7 +87,13 @@ def test_bystander_cannot_reach_one_node(testbed, hooks):
 
 @pytest.mark.full
 def test_packet_loss(testbed):
-    with testbed.undisturbed(), on_nodes(testbed.cluster.nodes, lambda node: cases.drops_frames(node, "ingress", "numgen random mod 20 0")):
+    """Each node drops 5% of its incoming frames. The clients' connections are exempt, because TCP's exponential backoff
+    alone would make some of them time out. Tunneled packets are therefore dropped after decapsulation.
+    """
+    hook = f"ingress devices = {{ eth0, eth1, {cni.TUNNEL} }}"
+    exempt = f"udp dport {cni.TUNNEL_PORT}", "tcp dport { 80, 8080 }", "tcp sport { 80, 8080 }"
+    text = "".join(f"{match} accept; " for match in exempt) + "numgen random mod 20 0 drop"
+    with testbed.undisturbed(), on_nodes(testbed.cluster.nodes, lambda node: rules(node.ns, hook, text, "netdev")):
         time.sleep(LOSS_S)
 
 
