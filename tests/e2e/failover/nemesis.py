@@ -11,6 +11,10 @@ from tests.e2e.failover import cases
 from tests.e2e.failover.testbed import connections, loads, wait_stable
 from tests.e2e.lab import SYSTEM
 
+# Gossip can declare a peer dead up to 4 s after a fault has ended. The speaker then contacts that peer within
+# REJOIN_INTERVAL (15 s), and `status` reports the gossip failure until the next health report.
+GOSSIP_REJOIN_S = 20
+
 
 @contextlib.contextmanager
 def stopped(send):
@@ -103,4 +107,4 @@ def wait_recovered(testbed, paths):
     testbed.wait(lambda: all(map(rules_restored, testbed.cluster.nodes)), "the data plane's rules, without a bypass")
     with loads([*testbed.layer2, *testbed.everywhere, testbed.bfd]) as running:
         wait_stable(running, 1, "after the repair")
-    testbed.assert_healthy()
+    testbed.assert_healthy(GOSSIP_REJOIN_S)

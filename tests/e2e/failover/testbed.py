@@ -243,9 +243,9 @@ class FailoverTestbed:
             assert time.monotonic() < deadline, "%s exits %d:\n%s" % (command, *result)
             time.sleep(0.5)
 
-    def assert_healthy(self):
+    def assert_healthy(self, timeout=10):
         """Asserts that `status` blames no node."""
-        self.wait_plugin("status", lambda code, output: code == 0 and re.search(r"^nodes +3 Up\b", output, re.M), 10)
+        self.wait_plugin("status", lambda code, output: code == 0 and re.search(r"^nodes +3 Up\b", output, re.M), timeout)
 
     def wait_cause(self, node, cause):
         """Waits until `status` names the node and the cause, which is a regular expression."""
