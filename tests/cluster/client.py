@@ -49,9 +49,13 @@ class Client:
         return [match.lower() for match in re.findall(r"([0-9A-Fa-f]{2}(?::[0-9A-Fa-f]{2}){5})", result.stdout)]
 
     def flush_neighbors(self):
-        """Flushes the neighbor cache. Open connections may add new entries before this method returns."""
+        """Flushes the cached MAC addresses. Open connections may add new entries before this method returns.
+
+        Incomplete entries stay: deleting one would fail the connections that wait for it, with EHOSTUNREACH.
+        """
+        resolved = "nud reachable nud stale nud delay nud probe".split()
         for family in ("-4", "-6"):
-            result = self.run(["ip", family, "neigh", "flush", "dev", "eth0"], check=False)
+            result = self.run(["ip", family, "neigh", "flush", "dev", "eth0", *resolved], check=False)
             assert result.returncode == 0 or "Flush not complete" in result.stdout + result.stderr, result
 
     def neighbor(self, address):

@@ -179,7 +179,7 @@ def move(site, install_metallb_c):
         assert not site.cluster.pods("kube-system", app="kube-vip")
         for address in addresses:
             assert address in site.follow(MOVE, 5, site.holder, ADDRESS=address, INTERFACE="eth0")
-        site.cluster.client().ns.ip("neigh flush all")
+        site.cluster.client().flush_neighbors()
         for ip, _ in site.targets():
             site.wait_single_owner(ip)
     assert site.has_all_ips()
@@ -208,7 +208,7 @@ def go_back(site, uninstall_step):
         site.follow(RETURN, uninstall_step)
         site.wait(lambda: not site.cluster.pods(SYSTEM), 60, "the deletion of all pods")
         assert site.has_all_ips()
-        site.cluster.client().ns.ip("neigh flush all")
+        site.cluster.client().flush_neighbors()
         for ip, _ in site.targets():
             assert site.wait_single_owner(ip) is site.holder
     site.follow(RETURN, 6)
