@@ -245,6 +245,7 @@ struct ipam_controller *ipam_controller_free(struct ipam_controller *ctl)
 	ev_timer_stop(loop, &ctl->relist_timer);
 	ipam_controller_sync_metrics(ctl);
 	operator_metrics_clear_pools();
+	metric_clear(operator_metrics.pending);
 	metric_clear(operator_metrics.config_loaded);
 	metric_clear(operator_metrics.config_stale);
 	metric_clear(operator_metrics.config_invalid);

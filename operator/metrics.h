@@ -9,10 +9,9 @@
 #include "operator/ipam/allocator.h"
 
 struct operator_metrics {
-	struct metric *updates, *update_errors;
+	struct metric *updates, *update_errors, *leader;
 	/* Exported only by the replica that allocates IPs: the others load no configuration. */
-	struct metric *config_loaded, *config_stale, *config_invalid;
-	struct metric *leader, *pending;
+	struct metric *config_loaded, *config_stale, *config_invalid, *pending;
 };
 
 extern struct operator_metrics operator_metrics;

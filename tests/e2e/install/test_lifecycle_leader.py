@@ -7,12 +7,14 @@ METALLB_SOAK=1 runs 20 handovers and 10 partitions.
 
 import contextlib
 import os
+import re
 import signal
 import time
 
 import pytest
 
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.monitoring.scraping import accounts_fixture, bearer, scrape  # noqa: F401
 
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 EXCLUDE = "metallb-excludel2"
@@ -111,15 +113,24 @@ def test_frozen_leader_writes_nothing(ha_lab):
     print(f"taken over after {seconds:.1f} s")
 
 
-def check_cut_off(ha_lab, number):
-    """A leader that cannot reach the API server steps down before the next one takes over."""
+@pytest.mark.full
+@pytest.mark.parametrize("number", range(10 if SOAK else 1))
+def test_leader_cut_off(ha_lab, accounts, number):
+    """A leader that cannot reach the API server steps down before the next one takes over, and stops exporting its state."""
     leader, old = ha_lab.wait(ha_lab.leader, 20, "a leader"), ha_lab.holder()
     plan = ha_lab.cluster.plan
     ip_route = ["nsenter", "-t", str(leader["pid"]), "-n", "ip", "route"]
+    address, auth = ha_lab.api.get("Pod", leader["pod"], SYSTEM)["status"]["podIP"], bearer(accounts, "scraper")
 
     def step_downs():
         return sum(isinstance(line, dict) and line["msg"] == "stopped leading" for _, line in ha_lab.log_lines(leader["pod"]))
 
+    def metrics():
+        status, text = scrape(ha_lab.cluster, address, *auth)
+        return text if status == 200 else ""
+
+    ha_lab.service("pending", {"metallb.io/address-pool": "missing"})
+    ha_lab.wait(lambda: "\nmetallb_allocator_service_pending{" in metrics(), 20, "the metric of the pending Service")
     before = step_downs()
     ha_lab.cluster.host.run([*ip_route, "add", "blackhole", f"{plan.control4}/32"])
     try:
@@ -130,10 +141,5 @@ def check_cut_off(ha_lab, number):
         print(f"taken over after {seconds:.1f} s")
     finally:
         ha_lab.cluster.host.run([*ip_route, "del", "blackhole", f"{plan.control4}/32"], check=False)
-
-
-if SOAK:
-
-    @pytest.mark.parametrize("number", range(10))
-    def test_leader_cut_off(ha_lab, number):
-        check_cut_off(ha_lab, number)
+    text = ha_lab.wait(metrics, 60, "the former leader's metrics")
+    assert re.findall(r"^metallb_(?:allocator|k8s_client_config)_.*", text, re.M) == []
