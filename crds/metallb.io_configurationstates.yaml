@@ -69,7 +69,7 @@ spec:
                   type: object
                   properties:
                     feature:
-                      description: DataPlane, KeepConnections, SpreadConnections or ReturnGateway.
+                      description: DataPlane, KeepConnections, SpreadConnections, ReturnGateway or DefaultBypass, which is not a fault.
                       type: string
                     pool:
                       description: The IPAddressPool, if the cause concerns only one.

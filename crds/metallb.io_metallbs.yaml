@@ -129,12 +129,14 @@ spec:
                 properties:
                   enabled:
                     description: >-
-                      Grants the speakers the capability NET_ADMIN. New connections bypass the endpoints on
-                      dead nodes, VIPs reply to ping, and traffic to unused ports is rejected.
+                      If unset, new connections bypass the endpoints on dead nodes, where the node supports that.
+                      If true, VIPs also reply to ping, traffic to unused ports is rejected, and a node without
+                      support is reported as a fault. If false, the speakers install no rules, and only then do they
+                      run without the capability NET_ADMIN.
                     type: boolean
                   keepConnections:
                     description: >-
-                      Open TCP connections survive when a VIP moves between running nodes. Requires enabled.
+                      Open TCP connections survive when a VIP moves between running nodes. Requires enabled to be true.
                     type: boolean
               loadBalancerClass:
                 description: >-

@@ -90,7 +90,7 @@ static void collect_conditions(void *user, struct install_extra_conditions *out)
 		add_extra_condition(out, INSTALL_LAYER2_DEGRADED, PROXY_WATCH_REASON,
 				    proxy_watch_warning);
 	for (enum dataplane_feature i = 0; l->dataplane && i < DATAPLANE_FEATURE_COUNT; i++)
-		if (*dataplane_watch_message(l->dataplane, i))
+		if (types[i] && *dataplane_watch_message(l->dataplane, i))
 			add_extra_condition(out, types[i], DATAPLANE_WATCH_REASON,
 					    dataplane_watch_message(l->dataplane, i));
 }

@@ -174,6 +174,8 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 	}
 	if (m->data_plane)
 		add_arg(args, "data-plane", "true");
+	if (!m->has_data_plane)
+		add_arg(args, "default-bypass", "true");
 	if (m->keep_connections)
 		add_arg(args, "keep-connections", "true");
 	add_settings(args, m);
@@ -298,16 +300,6 @@ static void add_capability(struct json_object *container_spec, const char *name)
 	json_append(json_child(caps, "add", "[]"), "%s", name);
 }
 
-/*
- * Grants the speaker NET_ADMIN and sets the ANNOTATION_DATA_PLANE annotation. The annotation tells
- * a terminating speaker that the next speaker pod will take over its data plane rules.
- */
-static void enable_data_plane(struct json_object *o, struct json_object *container_spec)
-{
-	add_capability(container_spec, "NET_ADMIN");
-	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", ANNOTATION_DATA_PLANE, "true");
-}
-
 /* The DaemonSet before the fields of the MetalLB resource are applied. */
 static struct json_object *speaker_base(const struct render_env *env)
 {
@@ -347,8 +339,12 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_VERSION, env->version);
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_IMAGE, env->image);
 	restart_for_interfaces(m, template);
+	if (m->data_plane || !m->has_data_plane)
+		add_capability(container_spec, "NET_ADMIN");
+	/* This tells a terminating speaker that the next pod will adopt its data plane rules. */
 	if (m->data_plane)
-		enable_data_plane(o, container_spec);
+		json_set(render_at(o, "metadata.annotations"), "{%s:%s}", ANNOTATION_DATA_PLANE,
+			 "true");
 	if (strtol(m->settings[SETTING_BGP_PORT], NULL, 10) == PORT_BGP)
 		add_capability(container_spec, "NET_BIND_SERVICE");
 	render_pods(template, RENDER_SPEAKER, &m->speaker, &m->node_selector,

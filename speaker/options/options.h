@@ -41,7 +41,7 @@ struct speaker_options {
 	usec_t graceful_shutdown_time; /* delay between GRACEFUL_SHUTDOWN and route withdrawal */
 	int heartbeat_port;            /* 0 = off */
 	usec_t heartbeat_timeout;
-	bool data_plane, keep_connections;
+	bool data_plane, default_bypass, keep_connections;
 	usec_t graceful_restart_time; /* restart grace period, during which a node keeps its VIPs; 0
 					 = off */
 	const char *unknown[8];       /* unknown flags that were ignored */

@@ -6,6 +6,7 @@
 {{- /* Speakers read the excluded interfaces only at startup, so a change must replace the pods. */}}
 {{- $pod := dict "root" . "component" "speaker" "values" $s "annotations" (dict "metallb.io/exclude-interfaces" (sha256sum $excluded)) }}
 {{- $settings := include "metallb.settings" . | fromYaml }}
+{{- $defaultBypass := kindIs "invalid" .Values.dataPlane.enabled }}
 {{- $metricsPort := int .Values.prometheus.metricsPort }}
 {{- $gossipPort := int $s.memberlist.mlBindPort }}
 apiVersion: v1
@@ -69,6 +70,8 @@ spec:
             {{- end }}
             {{- if .Values.dataPlane.enabled }}
             - --data-plane=true
+            {{- else if $defaultBypass }}
+            - --default-bypass=true
             {{- end }}
             {{- if .Values.dataPlane.keepConnections }}
             - --keep-connections=true
@@ -155,7 +158,7 @@ spec:
               drop: [ALL]
               add:
                 - NET_RAW
-                {{- if .Values.dataPlane.enabled }}
+                {{- if or .Values.dataPlane.enabled $defaultBypass }}
                 - NET_ADMIN
                 {{- end }}
                 {{- if eq (int $s.settings.bgpListenPort) 179 }}

@@ -38,6 +38,8 @@ const struct dataplane_feature_info dataplane_features[] = {
 						  "connections are not spread over nodes"},
 	[DATAPLANE_FEATURE_RETURN_GATEWAY] = {"ReturnGateway",
 					      "replies do not use the return gateway"},
+	[DATAPLANE_FEATURE_DEFAULT_BYPASS] = {"DefaultBypass",
+					      "the pods of dead nodes are not bypassed"},
 };
 
 json_object *config_state_add_error(json_object *errors, const char *kind, const char *name,

@@ -92,7 +92,7 @@ static void report_item(struct checker *ck, const char *node, json_object *item)
 			continue;
 		if (f == DATAPLANE_FEATURE_RETURN_GATEWAY)
 			report_gateway(ck, node, item);
-		else
+		else if (fixes[f])
 			check_report_on(ck, ABOUT(.node = node, .label = node), BAD, fixes[f],
 					"{}: %s: %s", dataplane_features[f].effect,
 					kube_json_str(item, "message"));
