@@ -364,7 +364,11 @@ static void select_port(struct selection *s, const struct candidate *c,
 		struct set_key flow = p.key;
 
 		key_add(&flow, dead[i].b, IP_BITS(c->vip->ip.family) / 8);
-		table_set_n(&b->stale, flow.b, flow.len, b);
+		const usec_t *known = table_find_n(&s->previous->stale, flow.b, flow.len);
+		usec_t paused_until = known ? *known : s->now + PAUSE_GRACE;
+
+		table_set_n(&b->stale, flow.b, flow.len,
+			    arena_memdup(b->arena, &paused_until, sizeof(paused_until)));
 	}
 }
 

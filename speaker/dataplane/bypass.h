@@ -22,8 +22,11 @@
 struct bypass {
 	struct arena *arena;
 	struct table ports; /* private */
-	struct table
-		stale; /* a set of VIP . protocol . port . dead endpoint IP, as struct set_key */
+	/*
+	 * Maps VIP . protocol . port . dead endpoint IP, as struct set_key, to a usec_t: the time
+	 * until which the endpoint's node may only be paused.
+	 */
+	struct table stale;
 	size_t n_bypassed; /* number of bypassed ports */
 	size_t n_skipped;  /* VIPs beyond the limits; the most expensive are skipped first */
 	usec_t deadline;   /* time of the next build; USEC_NEVER if none is due */

@@ -37,7 +37,7 @@ static bool add_field(struct set_key *key, struct span field, size_t len)
 	return true;
 }
 
-static bool is_stale(struct span attributes, bool v4, const struct table *stale)
+static bool is_stale(struct span attributes, bool v4, const struct table *stale, usec_t now)
 {
 	struct span original = find(attributes, CTA_TUPLE_ORIG);
 	struct span reply_ips = find(find(attributes, CTA_TUPLE_REPLY), CTA_TUPLE_IP);
@@ -49,12 +49,16 @@ static bool is_stale(struct span attributes, bool v4, const struct table *stale)
 	if (!add_field(&key, find(ips, v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST), len) ||
 	    !add_field(&key, protocol, 1) || !add_field(&key, find(ports, CTA_PROTO_DST_PORT), 2) ||
 	    !add_field(&key, find(reply_ips, v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), len) ||
-	    status.len != 4 || !table_find_n(stale, key.b, key.len))
+	    status.len != 4)
 		return false;
-	return protocol.data[0] == IPPROTO_UDP || !(status.data[3] & IPS_SEEN_REPLY);
+	const usec_t *paused_until = table_find_n(stale, key.b, key.len);
+
+	return paused_until && (!(status.data[3] & IPS_SEEN_REPLY) ||
+				(protocol.data[0] == IPPROTO_UDP && now >= *paused_until));
 }
 
-bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, struct buf *out)
+bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, usec_t now,
+		      struct buf *out)
 {
 	const struct nlmsghdr request = {
 		entry->nlmsg_len, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, NLM_F_REQUEST};
@@ -64,7 +68,7 @@ bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, s
 		return false;
 	struct span attributes = {(const void *)(payload + 1), entry->nlmsg_len - HEADERS_LEN};
 
-	if (!is_stale(attributes, payload->nfgen_family == NFPROTO_IPV4, stale))
+	if (!is_stale(attributes, payload->nfgen_family == NFPROTO_IPV4, stale, now))
 		return false;
 	/* The dumped attributes identify the entry by tuple, zone and ID. */
 	buf_add(out, &request, sizeof(request));

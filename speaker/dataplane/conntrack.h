@@ -6,6 +6,7 @@
 #define SPEAKER_DATAPLANE_CONNTRACK_H
 
 #include "metallb/buf.h"
+#include "metallb/clock.h"
 #include "metallb/table.h"
 
 struct nlmsghdr;
@@ -14,9 +15,10 @@ struct nlmsghdr;
  * Parses one message of a conntrack dump. If the entry is in `stale` (see struct bypass), appends a
  * request to delete it and returns true. Malformed messages are ignored.
  *
- * A TCP entry is deleted only if its SYN got no reply, so established connections survive if the
- * node turns out to be alive.
+ * An entry that has seen a reply must survive if the node turns out to be alive. Such a TCP entry
+ * is never deleted, and such a UDP entry only once `now` has reached the time in `stale`.
  */
-bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, struct buf *out);
+bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, usec_t now,
+		      struct buf *out);
 
 #endif

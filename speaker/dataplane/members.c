@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "speaker/dataplane/specs.h"
 #include "speaker/dataplane/view.h"
 #include "speaker/health/link_state.h"
 
@@ -12,9 +13,6 @@
  * grace period fits within that lease.
  */
 #define STOPPED_GRACE (80 * USEC_PER_SEC)
-
-/* How long a Down node may only be paused: a pause of 5 s, and time for the node to resume. */
-#define PAUSE_GRACE (6 * USEC_PER_SEC)
 
 static bool may_be_paused(const struct health_node *peer, usec_t now)
 {

@@ -19,7 +19,8 @@ struct sweep {
 	const struct table *stale;
 	ev_timer start;
 	ev_io readable;
-	bool again; /* requested during a pass */
+	usec_t started; /* the start of the last pass */
+	usec_t due;     /* of a requested pass; USEC_NEVER: none */
 	long long deleted;
 	int error; /* error from a deletion in this pass */
 };
@@ -29,7 +30,7 @@ static int on_entry(const struct nlmsghdr *entry, void *user)
 	_cleanup_(buf_fini) struct buf request = {0};
 	struct sweep *s = user;
 
-	if (!conntrack_select(entry, s->stale, &request))
+	if (!conntrack_select(entry, s->stale, s->started, &request))
 		return MNL_CB_OK;
 	int r = nfnetlink_send(s->netlink, &request);
 
@@ -38,6 +39,20 @@ static int on_entry(const struct nlmsghdr *entry, void *user)
 	else if (r != -ENOENT) /* ENOENT: the entry has expired */
 		s->error = r;
 	return MNL_CB_OK;
+}
+
+/* Sets the timer to the requested pass, or to the end of a pause grace if that is earlier. */
+static void schedule(struct sweep *s)
+{
+	usec_t at = s->due;
+
+	table_for_each (s->stale, e) {
+		usec_t paused_until = *(const usec_t *)e->value;
+
+		if (paused_until > s->started && paused_until < at)
+			at = paused_until;
+	}
+	loop_timer_at(s->loop, &s->start, at);
 }
 
 static void finish(struct sweep *s, int result)
@@ -51,8 +66,7 @@ static void finish(struct sweep *s, int result)
 		log_info("deleted conntrack entries of dead endpoints", "count",
 			 log_int(s->deleted), NULL);
 	}
-	if (s->again)
-		sweep_request(s);
+	schedule(s);
 }
 
 static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
@@ -69,11 +83,15 @@ static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 static void on_start(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct sweep *s = w->data;
-	int fd = nfnetlink_dump_conntrack(&s->dump);
 
 	(void)revents;
-	s->again = false;
+	s->started = clock_now();
+	s->due = USEC_NEVER;
 	s->deleted = s->error = 0;
+	if (table_count(s->stale) == 0)
+		return;
+	int fd = nfnetlink_dump_conntrack(&s->dump);
+
 	if (fd < 0) {
 		finish(s, fd);
 		return;
@@ -84,17 +102,17 @@ static void on_start(struct ev_loop *loop, ev_timer *w, int revents)
 
 void sweep_request(struct sweep *s)
 {
-	if (ev_is_active(&s->readable))
-		s->again = true;
-	else if (!ev_is_active(&s->start) && table_count(s->stale) > 0)
-		loop_timer_at(s->loop, &s->start, clock_now() + DELAY);
+	if (s->due == USEC_NEVER && table_count(s->stale) > 0)
+		s->due = clock_now() + DELAY;
+	if (!ev_is_active(&s->readable))
+		schedule(s);
 }
 
 struct sweep *sweep_new(struct ev_loop *loop, struct nfnetlink *netlink, const struct table *stale)
 {
 	struct sweep *s = xmalloc(sizeof(*s));
 
-	*s = (struct sweep){.loop = loop, .netlink = netlink, .stale = stale};
+	*s = (struct sweep){.loop = loop, .netlink = netlink, .stale = stale, .due = USEC_NEVER};
 	ev_init(&s->start, on_start);
 	ev_init(&s->readable, on_readable);
 	s->start.data = s->readable.data = s;

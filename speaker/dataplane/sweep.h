@@ -19,8 +19,8 @@ struct sweep;
 struct sweep *sweep_new(struct ev_loop *loop, struct nfnetlink *netlink, const struct table *stale);
 struct sweep *sweep_free(struct sweep *s); /* accepts and returns NULL */
 /*
- * Schedules a scan of the conntrack table for entries of dead endpoints. Call this function after
- * the bypass rules have changed. Failures are logged.
+ * Schedules a scan of the conntrack table for entries of dead endpoints, and another at each time
+ * in `stale`. Call this function after the bypass rules have changed. Failures are logged.
  */
 void sweep_request(struct sweep *s);
 

@@ -12,7 +12,7 @@
 static int on_entry(const struct nlmsghdr *entry, void *stale)
 {
 	struct buf request = {0};
-	bool selected = conntrack_select(entry, stale, &request);
+	bool selected = conntrack_select(entry, stale, 0, &request);
 
 	if (selected != (request.len > 0))
 		abort();
@@ -26,7 +26,7 @@ static void parse_conntrack(const uint8_t *data, size_t len)
 	struct table stale;
 
 	table_init(&stale);
-	table_set_n(&stale, key, sizeof(key), &stale);
+	table_set_n(&stale, key, sizeof(key), &(usec_t){0});
 	netlink_datagram_parse(data, len, on_entry, &stale);
 	table_fini(&stale);
 }

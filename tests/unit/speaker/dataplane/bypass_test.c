@@ -234,20 +234,26 @@ static void test_conntrack(void **state)
 	static const struct {
 		const char *destination, *endpoint;
 		uint8_t protocol;
-		bool replied, deleted;
+		bool replied;
+		usec_t age;
+		bool deleted;
 	} cases[] = {
-		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, true, true},
-		{"192.0.2.1", "10.0.0.2", IPPROTO_TCP, false, true},
-		{"192.0.2.1", "10.0.0.2", IPPROTO_TCP, true, false},
-		{"192.0.2.1", "10.0.0.1", IPPROTO_UDP, false, false},
-		{"10.96.0.9", "10.0.0.2", IPPROTO_UDP, false, false},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, false, 0, true},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, true, 5 * USEC_PER_SEC, false},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, true, PAUSE_GRACE, true},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_TCP, false, 0, true},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_TCP, true, PAUSE_GRACE, false},
+		{"192.0.2.1", "10.0.0.1", IPPROTO_UDP, false, PAUSE_GRACE, false},
+		{"10.96.0.9", "10.0.0.2", IPPROTO_UDP, false, PAUSE_GRACE, false},
 	};
 	_cleanup_(lab_fini) struct lab lab = {0};
 
 	(void)state;
 	lab_set(&lab, BOTH, BOTH, ALIVE "," DEAD);
 	build(&lab, 1);
+	build(&lab, 3 * USEC_PER_SEC); /* An update does not restart the pause grace. */
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		usec_t now = 1 + cases[i].age;
 		_Alignas(struct nlmsghdr) char bytes[256] = {0};
 		_cleanup_(buf_fini) struct buf out = {0};
 		struct nlmsghdr *m = mnl_nlmsg_put_header(bytes);
@@ -257,9 +263,10 @@ static void test_conntrack(void **state)
 		put_tuple(m, CTA_TUPLE_ORIG, cases[i].protocol, ip_of(cases[i].destination));
 		put_tuple(m, CTA_TUPLE_REPLY, cases[i].protocol, ip_of(cases[i].endpoint));
 		mnl_attr_put_u32(m, CTA_STATUS, htonl(cases[i].replied ? IPS_SEEN_REPLY : 0));
-		assert_int_equal(conntrack_select(m, &lab.bypass.stale, &out), cases[i].deleted);
+		assert_int_equal(conntrack_select(m, &lab.bypass.stale, now, &out),
+				 cases[i].deleted);
 		while (--m->nlmsg_len >= sizeof(*m))
-			assert_false(conntrack_select(m, &lab.bypass.stale, &out));
+			assert_false(conntrack_select(m, &lab.bypass.stale, now, &out));
 	}
 }
 
