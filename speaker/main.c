@@ -137,9 +137,12 @@ static bool helpers_start(const struct speaker_options *o, struct err *err)
 {
 	if (*o->static_config)
 		return helper_start(HELPER_ROLE_STATIC, o->log_level_text, o->log_format, err);
-	return helper_start(HELPER_ROLE_SOCKETS, o->log_level_text, o->log_format, err) &&
-	       (!o->data_plane ||
-		helper_start(HELPER_ROLE_DATA_PLANE, o->log_level_text, o->log_format, err));
+	if (!helper_start(HELPER_ROLE_SOCKETS, o->log_level_text, o->log_format, err))
+		return false;
+	if (!o->data_plane && !o->default_bypass)
+		return true;
+	return helper_start(o->data_plane ? HELPER_ROLE_DATA_PLANE : HELPER_ROLE_BYPASS,
+			    o->log_level_text, o->log_format, err);
 }
 
 static bool process_prepare(const struct speaker_options *o, struct err *err)

@@ -21,10 +21,10 @@ add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buck
 target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL
   PkgConfig::MNL m warnings)
 
-add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c routing.c selftest.c
-  sweep.c vxlan.c)
+add_library(dataplane_kernel STATIC host.c ifindex.c nfnetlink.c proxy.c reconciler.c routing.c
+  selftest.c sweep.c vxlan.c)
 target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell netlink_datagram PRIVATE
-  PkgConfig::NFTNL PkgConfig::MNL ev warnings)
+  netlink_request PkgConfig::NFTNL PkgConfig::MNL ev warnings)
 
 add_library(dataplane_server STATIC server.c)
 target_link_libraries(dataplane_server PUBLIC dataplane_kernel helper_io PRIVATE ev warnings)

@@ -33,13 +33,14 @@
 
 #define SET_VIPS "vips"
 
-/* A bypassed Service port. The next bypass_build() reads only the field `until`. */
+/* A bypassed Service port. `vip` is valid only during bypass_build(). */
 struct port {
 	const struct dataplane_vip *vip;
 	struct set_key key;
 	struct set_key *targets; /* IP . port */
 	uint32_t n_targets;
 	usec_t until; /* USEC_NEVER while a dead endpoint is listed as ready */
+	struct ip ip;
 };
 
 /* ---- rules ---- */
@@ -342,7 +343,8 @@ static void select_port(struct selection *s, const struct candidate *c,
 			const struct service_port *port)
 {
 	struct bypass *b = s->next;
-	struct port p = {c->vip, key_of_port(&c->vip->ip, port), .until = USEC_NEVER};
+	struct port p = {c->vip, key_of_port(&c->vip->ip, port), .until = USEC_NEVER,
+			 .ip = c->vip->ip};
 	const struct port *before = table_find_n(&s->previous->ports, p.key.b, p.key.len);
 
 	/* If two Services claim a port, the source ranges that kube-proxy applies are unknown. */
@@ -443,6 +445,14 @@ struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, u
 	select_all(&(struct selection){b, &previous, &v->dead, .now = now}, v);
 	b->n_bypassed = table_count(&b->ports);
 	return rules_build(b);
+}
+
+bool bypass_has_any(const struct bypass *b, const struct table *ips)
+{
+	table_for_each (&b->ports, e)
+		if (table_find_n(ips, &((const struct port *)e->value)->ip, sizeof(struct ip)))
+			return true;
+	return false;
 }
 
 void bypass_fini(struct bypass *b)

@@ -53,7 +53,10 @@ json_object *dataplane_problems(const struct dataplane *d)
 	json_object *out = json_new("[]");
 
 	if (d->stalled)
-		config_state_add_unavailable(out, DATAPLANE_FEATURE_BASE,
+		config_state_add_unavailable(out,
+					     d->features.mode == DATAPLANE_FULL
+						     ? DATAPLANE_FEATURE_BASE
+						     : DATAPLANE_FEATURE_DEFAULT_BYPASS,
 					     HELPER_PROGRAM " does not respond");
 	else
 		features_append_problems(&d->features, plan_spreads(d->o.plan), out);
@@ -63,6 +66,15 @@ json_object *dataplane_problems(const struct dataplane *d)
 	if (v.n_gateways > 0 || json_length(out) > before)
 		features_append_return_problem(&d->features, d->status.routing_problem, out);
 	return out;
+}
+
+static bool has_fault(json_object *problems)
+{
+	json_for_each (problems, item)
+		if (!json_is(item, "feature",
+			     dataplane_features[DATAPLANE_FEATURE_DEFAULT_BYPASS].name))
+			return true;
+	return false;
 }
 
 static void report(struct dataplane *d)
@@ -77,8 +89,10 @@ static void report(struct dataplane *d)
 	d->reported = text;
 	if (!changed)
 		return;
-	if (text.len > 0)
+	if (has_fault(problems))
 		log_error("data plane feature unavailable", "error", buf_str(&text), NULL);
+	else if (text.len > 0)
+		log_info("default bypass unavailable", "reason", buf_str(&text), NULL);
 	else
 		log_info("data plane recovered", NULL);
 	d->o.on_problem(d->o.user);
@@ -227,6 +241,7 @@ static void record_poll(struct dataplane *d, usec_t now)
 		.missing_expressions = s->missing_expressions,
 		.proxy_replaced = s->proxy_replaced,
 		.translates = checks_translates(plan_context(d->o.plan)->checks),
+		.ipvs = s->ipvs,
 	};
 
 	features_set_kernel(&d->features, &status, now);
@@ -359,17 +374,19 @@ void dataplane_sync_metrics(struct dataplane *d)
 {
 	const struct table_status *tables = d->status.tables;
 
-	if (!d->features.enabled)
+	if (d->features.mode == DATAPLANE_OFF)
 		return;
 	counters_refresh(d);
+	metric_set(d->bypassed_ports, NULL, (double)d->status.n_bypassed);
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		for (size_t i = 0; i < feature_tables[id]->n_counters; i++)
+		for (size_t i = 0; d->packets[id] && i < feature_tables[id]->n_counters; i++)
 			metric_set(d->packets[id], METRIC_VALUES(feature_tables[id]->counters[i]),
 				   (double)tables[id].totals[i]);
+	if (d->features.mode != DATAPLANE_FULL)
+		return;
 	metric_set(d->active, NULL,
 		   !d->stalled && features_are_active(&d->features, tables[FEATURE_VIPS].synced));
 	metric_set(d->flow_forwarding_active, NULL, tables[FEATURE_FLOWS].installed);
-	metric_set(d->bypassed_ports, NULL, (double)d->status.n_bypassed);
 }
 
 static struct metric *gauge_new(const char *name, const char *help)
@@ -380,16 +397,27 @@ static struct metric *gauge_new(const char *name, const char *help)
 static void metrics_register(struct dataplane *d)
 {
 	static const char *const labels[] = {"result", NULL};
+	bool full = d->features.mode == DATAPLANE_FULL;
 
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		d->packets[id] = metric_new(METRIC_COUNTER, feature_tables[id]->metric,
-					    feature_tables[id]->help, labels, NULL, 0);
+		if (full || id == FEATURE_BYPASS)
+			d->packets[id] = metric_new(METRIC_COUNTER, feature_tables[id]->metric,
+						    feature_tables[id]->help, labels, NULL, 0);
+	d->bypassed_ports = gauge_new("metallb_data_plane_bypass_ports",
+				      "Service ports whose endpoints on dead nodes are bypassed");
+	if (!full)
+		return;
 	d->active =
 		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
 	d->flow_forwarding_active = gauge_new("metallb_data_plane_flow_forwarding_active",
 					      "1 while this node has the flow forwarding rules");
-	d->bypassed_ports = gauge_new("metallb_data_plane_bypass_ports",
-				      "Service ports whose endpoints on dead nodes are bypassed");
+}
+
+static enum dataplane_mode mode_of(const struct speaker_options *opt)
+{
+	if (opt->data_plane)
+		return DATAPLANE_FULL;
+	return opt->default_bypass ? DATAPLANE_BYPASS_ONLY : DATAPLANE_OFF;
 }
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options)
@@ -397,8 +425,8 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 	struct dataplane *d = xmalloc(sizeof(*d));
 
 	*d = (struct dataplane){loop, *options};
-	features_init(&d->features, options->opt->data_plane, options->opt->keep_connections);
-	if (!d->features.enabled)
+	features_init(&d->features, mode_of(options->opt), options->opt->keep_connections);
+	if (d->features.mode == DATAPLANE_OFF)
 		return d;
 	ev_init(&d->timer, on_timer);
 	ev_io_init(&d->readable, on_channel, options->channel, EV_READ);
@@ -414,12 +442,14 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 	return d;
 }
 
+/* The default bypass never leaves its table behind, because the next pod may be MetalLB's. */
 static bool has_successor(const struct dataplane *d)
 {
 	const struct speaker_options *opt = d->o.opt;
 
-	return features_have_successor(
-		cache_find(plan_context(d->o.plan)->cache, API_DAEMONSET, opt->ns, opt->daemonset));
+	return d->features.mode == DATAPLANE_FULL &&
+	       features_have_successor(cache_find(plan_context(d->o.plan)->cache, API_DAEMONSET,
+						  opt->ns, opt->daemonset));
 }
 
 static void tables_remove(struct dataplane *d)
@@ -438,7 +468,7 @@ struct dataplane *dataplane_free(struct dataplane *d)
 		return NULL;
 	if (d->busy)
 		reply_receive(d);
-	if (d->features.enabled && !has_successor(d))
+	if (d->features.mode != DATAPLANE_OFF && !has_successor(d))
 		tables_remove(d);
 	ev_timer_stop(d->loop, &d->timer);
 	features_fini(&d->features);

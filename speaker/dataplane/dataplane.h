@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides on the nftables rules of the speaker (docs/design/dataplane.md), and has metallb-helper
- * install them without waiting for it. Without --data-plane this module only reports enabled
- * features that need the data plane.
+ * install them without waiting for it. Without --data-plane and --default-bypass, this module only
+ * reports enabled features that need the data plane.
  */
 #ifndef SPEAKER_DATAPLANE_DATAPLANE_H
 #define SPEAKER_DATAPLANE_DATAPLANE_H
@@ -20,7 +20,7 @@ struct dataplane_options {
 	const struct links *links;
 	void (*on_problem)(void *user); /* the result of dataplane_problems() has changed */
 	void *user;
-	int channel; /* to a process that runs dataplane_serve(); unused without --data-plane */
+	int channel; /* to a process that runs dataplane_serve(); unused if there is none */
 };
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options);

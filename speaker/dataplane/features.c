@@ -2,26 +2,26 @@
 #include "speaker/dataplane/features.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "metallb/config_state.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/expressions.h"
 
-#define POLL_INTERVAL  USEC_PER_SEC
-#define RETRY_INTERVAL (5 * USEC_PER_SEC)
-#define DEBOUNCE       (20 * USEC_PER_MSEC)
-#define PAUSE_FACTOR   20 /* limits updates to about 5% of the time while objects keep changing */
-#define REPLACED_POLLS 15 /* outlasts a restart of kube-proxy */
-#define PEERS_TIMEOUT  (10 * USEC_PER_SEC)
+#define POLL_INTERVAL      USEC_PER_SEC
+#define IDLE_POLL_INTERVAL (10 * USEC_PER_SEC) /* while no table is needed */
+#define RETRY_INTERVAL     (5 * USEC_PER_SEC)
+#define DEBOUNCE           (20 * USEC_PER_MSEC)
+#define PAUSE_FACTOR       20 /* limits updates to about 5% of the time while objects keep changing */
+#define REPLACED_AFTER     (14 * USEC_PER_SEC) /* outlasts a restart of kube-proxy */
+#define PEERS_TIMEOUT      (10 * USEC_PER_SEC)
 
-void features_init(struct features *f, bool enabled, bool keep_connections)
+void features_init(struct features *f, enum dataplane_mode mode, bool keep_connections)
 {
-	*f = (struct features){enabled, keep_connections, .peers_deadline = USEC_NEVER};
-	if (enabled)
-		return;
-	f->due = USEC_NEVER;
-	f->unavailable = "spec.dataPlane.enabled of the MetalLB resource is not set";
+	*f = (struct features){mode, keep_connections,
+			       .due = mode == DATAPLANE_OFF ? USEC_NEVER : 0,
+			       .peers_deadline = USEC_NEVER, .replaced_since = USEC_NEVER};
 }
 
 void features_fini(struct features *f)
@@ -57,11 +57,15 @@ const char *features_error_text(int error, enum feature_id id, uint32_t missing_
 /* Returns the reason why a table cannot be installed, or NULL. */
 static const char *unavailable_reason(const struct features *f, enum feature_id id)
 {
-	if (id != FEATURE_FLOWS && id != FEATURE_SPREAD)
-		return f->unavailable;
-	if (!f->keep_connections)
+	bool forwards_flows = id == FEATURE_FLOWS || id == FEATURE_SPREAD;
+
+	if (forwards_flows && !f->keep_connections)
 		return "spec.dataPlane.keepConnections of the MetalLB resource is not set";
-	if (f->unavailable)
+	if (f->mode == DATAPLANE_BYPASS_ONLY && id == FEATURE_BYPASS)
+		return f->unavailable ?: f->bypassed;
+	if (f->mode != DATAPLANE_FULL)
+		return "spec.dataPlane.enabled of the MetalLB resource is not true";
+	if (f->unavailable || !forwards_flows)
 		return f->unavailable;
 	if (f->saw_untracked)
 		return "packets to Services bypass connection tracking (NOTRACK); restart the "
@@ -102,7 +106,10 @@ void features_append_problems(const struct features *f, bool spreads, json_objec
 	if (!spread && f->spread_skipped > 0)
 		spread = "too many Services with pods on different nodes; some are served by one "
 			 "node";
-	if (f->enabled)
+	if (f->mode == DATAPLANE_BYPASS_ONLY)
+		config_state_add_unavailable(out, DATAPLANE_FEATURE_DEFAULT_BYPASS,
+					     problem(f, FEATURE_BYPASS));
+	if (f->mode == DATAPLANE_FULL)
 		config_state_add_unavailable(out, DATAPLANE_FEATURE_BASE, base_problem(f));
 	if (f->keep_connections)
 		config_state_add_unavailable(out, DATAPLANE_FEATURE_KEEP_CONNECTIONS,
@@ -148,16 +155,22 @@ void features_invalidate(struct features *f, enum feature_id id)
 	f->items[id].dirty = true;
 }
 
+/* Reports whether no table is needed, whatever the Services are. */
+static bool is_idle(const struct features *f)
+{
+	return f->mode != DATAPLANE_FULL && !f->any_dead;
+}
+
 void features_changed(struct features *f, enum dataplane_input input, usec_t now)
 {
 	usec_t at = now + DEBOUNCE;
 
-	if (!f->enabled || (input == DATAPLANE_ENDPOINTS && !f->any_dead))
-		return;
-	if (input == DATAPLANE_NODES) {
+	if (input == DATAPLANE_NODES && f->mode != DATAPLANE_OFF) {
 		f->due = 0; /* features_set_nodes() finds out whether the change matters. */
 		return;
 	}
+	if (is_idle(f) || (input == DATAPLANE_ENDPOINTS && !f->any_dead))
+		return;
 	mark_dirty(f, input);
 	/* A failover changes the nodes' traffic shares, so those do not wait for the pause. */
 	if (input != DATAPLANE_SHARES && at < f->pause_until)
@@ -172,20 +185,32 @@ bool features_input_of(enum api_kind kind, enum dataplane_input *out)
 	return kind == API_SERVICE || kind == API_NODE || kind == API_ENDPOINTSLICE;
 }
 
+static void poll_schedule(struct features *f)
+{
+	f->poll_at = f->polled_at + (is_idle(f) ? IDLE_POLL_INTERVAL : POLL_INTERVAL);
+}
+
 void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now)
 {
-	f->unavailable = status->base ? features_error_text(status->base, FEATURE_VIPS,
-							    status->missing_expressions)
-				      : status->proxy_problem;
+	bool full = f->mode == DATAPLANE_FULL;
+
+	f->unavailable = status->proxy_problem;
+	if (status->base)
+		f->unavailable =
+			features_error_text(status->base, full ? FEATURE_VIPS : FEATURE_BYPASS,
+					    status->missing_expressions);
+	if (status->ipvs && !full)
+		f->unavailable = "kube-proxy runs in IPVS mode, where bypassed connections would "
+				 "evade a firewall's INPUT rules";
 	f->flows_tested = status->flows != -EINPROGRESS;
 	f->flows_unavailable = f->flows_tested && status->flows
 				       ? features_error_text(status->flows, FEATURE_FLOWS,
 							     status->missing_expressions)
 				       : NULL;
 	f->saw_untracked |= status->untracked;
-	f->replaced_polls = status->proxy_replaced ? f->replaced_polls + 1 : 0;
+	f->replaced_since = status->proxy_replaced ? MIN(f->replaced_since, now) : USEC_NEVER;
 	f->bypassed = NULL;
-	if (f->replaced_polls >= REPLACED_POLLS)
+	if (f->replaced_since <= now - REPLACED_AFTER)
 		f->bypassed = "Cilium's eBPF proxy seems to handle Services before nftables: the "
 			      "node has kube-proxy's rules, but no kube-proxy listens on TCP port "
 			      "10249 or 10256";
@@ -193,7 +218,8 @@ void features_set_kernel(struct features *f, const struct kernel_status *status,
 		f->bypassed = "an eBPF proxy seems to handle Services before nftables: the node "
 			      "checks found that NodePorts are translated before sending, which "
 			      "kube-proxy does not do";
-	f->poll_at = now + POLL_INTERVAL;
+	f->polled_at = now;
+	poll_schedule(f);
 }
 
 void features_set_nodes(struct features *f, const struct dataplane_view *v, bool complete,
@@ -208,6 +234,7 @@ void features_set_nodes(struct features *f, const struct dataplane_view *v, bool
 		mark_dirty(f, DATAPLANE_NODES);
 	f->nodes_hash = hash;
 	f->any_dead = v->dead.n > 0;
+	poll_schedule(f);
 }
 
 /* ---- decisions ---- */
@@ -227,6 +254,9 @@ enum feature_action features_next(struct features *f, enum feature_id id, bool s
 {
 	struct feature *item = &f->items[id];
 
+	/* After an idle period, what is known about the service proxy may be out of date. */
+	if (f->mode == DATAPLANE_BYPASS_ONLY && f->any_dead && now >= f->poll_at)
+		return FEATURE_KEEP;
 	if (unavailable_reason(f, id)) {
 		item->dirty = true;
 		item->has_good = false;

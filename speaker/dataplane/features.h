@@ -17,6 +17,12 @@
 #include "speaker/dataplane/specs.h"
 #include "speaker/dataplane/view.h"
 
+enum dataplane_mode {
+	DATAPLANE_OFF,
+	DATAPLANE_BYPASS_ONLY, /* --default-bypass: a node that cannot run it has no fault */
+	DATAPLANE_FULL,        /* --data-plane */
+};
+
 enum dataplane_input {
 	DATAPLANE_NODES,     /* node states; applied without delay */
 	DATAPLANE_OBJECTS,   /* Services and Nodes */
@@ -38,12 +44,13 @@ struct feature {
 
 /* Callers set `spread_skipped`, and only read the other fields. */
 struct features {
-	bool enabled, keep_connections;
+	enum dataplane_mode mode;
+	bool keep_connections;
 	struct feature items[FEATURE_COUNT];
 	size_t spread_skipped; /* see spread_build() */
 
 	usec_t due; /* of the next pass; USEC_NEVER if the data plane is disabled */
-	usec_t poll_at, pause_until;
+	usec_t polled_at, poll_at, pause_until;
 	usec_t peers_deadline; /* USEC_NEVER until the first features_set_nodes() */
 	uint64_t nodes_hash;
 	bool any_dead, peers_known;
@@ -51,15 +58,15 @@ struct features {
 	const char *unavailable, *flows_unavailable; /* static reasons; NULL: none */
 	/*
 	 * Why packets seem not to reach the rules, or NULL. This is an inference, so it is reported
-	 * but removes no rule.
+	 * but removes no rule that the user has asked for.
 	 */
 	const char *bypassed;
-	unsigned replaced_polls; /* consecutive polls with `proxy_replaced` */
+	usec_t replaced_since; /* the first of consecutive polls with `proxy_replaced`, or
+				  USEC_NEVER */
 	bool flows_tested, saw_untracked;
 };
 
-/* The arguments are the settings --data-plane and --keep-connections. */
-void features_init(struct features *f, bool enabled, bool keep_connections);
+void features_init(struct features *f, enum dataplane_mode mode, bool keep_connections);
 void features_fini(struct features *f);
 
 /* ---- inputs ---- */
@@ -78,6 +85,7 @@ struct kernel_status {
 	uint32_t missing_expressions; /* see expressions.h */
 	bool proxy_replaced;          /* the result of proxy_is_replaced() */
 	bool translates;              /* the result of checks_translates() */
+	bool ipvs;                    /* the result of proxy_is_ipvs() */
 };
 /* Records the result of polling the kernel, and sets `poll_at`. */
 void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now);

@@ -93,6 +93,11 @@ int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now)
 	return result;
 }
 
+void reconciler_invalidate(struct reconciler *r)
+{
+	r->synced = false;
+}
+
 void reconciler_renew(struct reconciler *r, usec_t now)
 {
 	int result = r->synced && now >= r->renew_at ? transact(r, r->installed, true, now) : 0;

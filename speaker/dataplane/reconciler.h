@@ -33,6 +33,8 @@ void reconciler_fini(struct reconciler *r);
  * After an error, the previous rules stay installed.
  */
 int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now);
+/* Clears `synced`, which also stops the renewal of the lease. */
+void reconciler_invalidate(struct reconciler *r);
 /* Reads the counters. Clears `synced` if the table is missing. */
 void reconciler_read(struct reconciler *r);
 /*

@@ -10,6 +10,7 @@
 #include "metallb/trim.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/bypass.h"
+#include "speaker/dataplane/host.h"
 #include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/proxy.h"
 #include "speaker/dataplane/reconciler.h"
@@ -21,6 +22,7 @@
 #include "speaker/helper/channel.h"
 
 struct server {
+	bool bypass_only;
 	struct nfnetlink netlink;
 	struct selftest *selftest; /* NULL until the first DATAPLANE_POLL */
 	struct reconciler tables[FEATURE_COUNT];
@@ -36,9 +38,17 @@ struct server {
 
 static int update_bypass(struct server *s, const struct dataplane_view *v, usec_t now)
 {
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	_cleanup_(table_fini) struct table own = {0};
+	struct dataplane_view permitted = *v;
 	size_t bypassed = s->status.n_bypassed, skipped = s->bypass.n_skipped;
-	int r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, v, now), now);
+	int r = s->bypass_only && v->dead.n > 0 ? host_addresses_read(&own) : 0;
 
+	if (r < 0)
+		return r;
+	host_remove_vips(&permitted, &own, a);
+	r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, &permitted, now),
+			     now);
 	if (r > 0)
 		sweep_request(s->sweep);
 	if (r >= 0)
@@ -118,12 +128,28 @@ static void uninstall(struct server *s, enum feature_id id, usec_t now)
 
 /* ---- requests ---- */
 
+/*
+ * A bypassed VIP can become an IP of this node later. The table then counts as out of sync, so its
+ * lease is not renewed before an update has removed that VIP.
+ */
+static void check_bypassed_vips(struct server *s)
+{
+	_cleanup_(table_fini) struct table own = {0};
+	struct reconciler *table = &s->tables[FEATURE_BYPASS];
+
+	if (s->bypass_only && table->installed &&
+	    (host_addresses_read(&own) < 0 || bypass_has_any(&s->bypass, &own)))
+		reconciler_invalidate(table);
+}
+
 static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 {
 	struct dataplane_status *status = &s->status;
+	enum selftest_scope scope = test_flows ? SELFTEST_FLOWS : SELFTEST_VIPS;
 
 	if (!s->selftest)
-		s->selftest = selftest_new(&s->netlink, test_flows, now);
+		s->selftest =
+			selftest_new(&s->netlink, s->bypass_only ? SELFTEST_BYPASS : scope, now);
 	struct selftest_result test = selftest_poll(s->selftest, now);
 	const char *problem = proxy_check(&s->netlink);
 
@@ -133,6 +159,7 @@ static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 		 problem ? problem : "");
 	status->ipvs = proxy_is_ipvs();
 	status->proxy_replaced = proxy_is_replaced();
+	check_bypassed_vips(s);
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
 		reconciler_renew(&s->tables[id], now);
 	routing_repair(&s->routing);
@@ -161,7 +188,8 @@ static void execute(struct server *s, const struct dataplane_request *q, usec_t 
 		if (q->op != DATAPLANE_APPLY)
 			reconciler_read(&s->tables[id]);
 		else if (q->actions[id] == FEATURE_UPDATE)
-			r = updates[id](s, &q->view, now);
+			r = s->bypass_only && id != FEATURE_BYPASS ? -EPERM
+								   : updates[id](s, &q->view, now);
 		else if (q->actions[id] == FEATURE_REMOVE)
 			uninstall(s, id, now);
 		s->status.tables[id].error = MIN(r, 0);
@@ -216,10 +244,10 @@ static void on_request(struct ev_loop *loop, ev_io *w, int revents)
 		ev_break(loop, EVBREAK_ALL);
 }
 
-void dataplane_serve(int channel)
+void dataplane_serve(int channel, bool bypass_only)
 {
 	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
-	struct server s = {0};
+	struct server s = {bypass_only};
 	ev_io readable;
 	ev_timer trim;
 

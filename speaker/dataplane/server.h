@@ -6,10 +6,15 @@
 #ifndef SPEAKER_DATAPLANE_SERVER_H
 #define SPEAKER_DATAPLANE_SERVER_H
 
+#include <stdbool.h>
+
 /*
  * Executes requests in order until the speaker closes `channel` or sends an oversized request. The
  * kernel keeps the tables afterward. A malformed request fails with -EBADMSG for every table.
+ *
+ * With `bypass_only`, an update of any other table fails with -EPERM, and the bypass omits the VIPs
+ * that are IPs of this node.
  */
-void dataplane_serve(int channel);
+void dataplane_serve(int channel, bool bypass_only);
 
 #endif

@@ -64,7 +64,7 @@ static int spawn(struct helper *h, const char *const *argv)
 bool helper_start(enum helper_role role, const char *log_level, const char *log_format,
 		  struct err *err)
 {
-	struct helper *h = role == HELPER_ROLE_DATA_PLANE ? &data_plane : &calls;
+	struct helper *h = helper_role_is_data_plane(role) ? &data_plane : &calls;
 	_cleanup_free_ char *path = program_path();
 	char ready;
 

@@ -9,6 +9,7 @@ const char *const helper_role_names[HELPER_ROLES] = {
 	[HELPER_ROLE_SOCKETS] = "sockets",
 	[HELPER_ROLE_STATIC] = "static",
 	[HELPER_ROLE_DATA_PLANE] = "data-plane",
+	[HELPER_ROLE_BYPASS] = "bypass",
 };
 
 /* ---- fields ---- */

@@ -18,8 +18,20 @@
 #define DEVICE_NAME_MAX     15 /* bytes, without the NUL */
 
 /* One helper process serves one role, and keeps only the capabilities for that role. */
-enum helper_role { HELPER_ROLE_SOCKETS, HELPER_ROLE_STATIC, HELPER_ROLE_DATA_PLANE, HELPER_ROLES };
+enum helper_role {
+	HELPER_ROLE_SOCKETS,
+	HELPER_ROLE_STATIC,
+	HELPER_ROLE_DATA_PLANE,
+	HELPER_ROLE_BYPASS, /* the part of the data plane that runs by default */
+	HELPER_ROLES
+};
 extern const char *const helper_role_names[HELPER_ROLES];
+
+/* Reports whether the role serves the requests of dataplane/protocol.h. */
+static inline bool helper_role_is_data_plane(enum helper_role role)
+{
+	return role == HELPER_ROLE_DATA_PLANE || role == HELPER_ROLE_BYPASS;
+}
 
 /* The comments name the fields of struct socket_spec that each kind uses. */
 enum socket_kind {

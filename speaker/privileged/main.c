@@ -21,6 +21,7 @@ static const uint32_t capabilities[HELPER_ROLES] = {
 	[HELPER_ROLE_SOCKETS] = 1u << CAP_NET_RAW | 1u << CAP_NET_BIND_SERVICE,
 	[HELPER_ROLE_STATIC] = 1u << CAP_NET_RAW | 1u << CAP_NET_ADMIN,
 	[HELPER_ROLE_DATA_PLANE] = 1u << CAP_NET_ADMIN,
+	[HELPER_ROLE_BYPASS] = 1u << CAP_NET_ADMIN,
 };
 
 /* Returns HELPER_ROLES for an unknown name. */
@@ -69,8 +70,8 @@ int main(int argc, char **argv)
 		log_error("failed to reach the speaker", NULL);
 		return 1;
 	}
-	if (role == HELPER_ROLE_DATA_PLANE)
-		dataplane_serve(HELPER_CHANNEL_FD);
+	if (helper_role_is_data_plane(role))
+		dataplane_serve(HELPER_CHANNEL_FD, role == HELPER_ROLE_BYPASS);
 	else
 		helper_serve(HELPER_CHANNEL_FD, role);
 	return 0;

@@ -44,7 +44,7 @@ static struct features running(const struct dataplane_view *v)
 {
 	struct features f;
 
-	features_init(&f, true, true);
+	features_init(&f, DATAPLANE_FULL, true);
 	assert_int_equal(f.due, 0);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, v, true, START);
@@ -153,7 +153,7 @@ static void test_startup(void **state)
 	struct features f;
 
 	(void)state;
-	features_init(&f, true, true);
+	features_init(&f, DATAPLANE_FULL, true);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, false, START);
 	assert_string_equal(actions(&f, false, START), "-U--U");
@@ -177,7 +177,8 @@ static void test_bypassed_by_ebpf(void **state)
 	(void)state;
 	for (int poll = 1; poll <= 15; poll++) {
 		assert_string_equal(problems(&f, true), "");
-		features_set_kernel(&f, &(struct kernel_status){.proxy_replaced = true}, START);
+		features_set_kernel(&f, &(struct kernel_status){.proxy_replaced = true},
+				    START + poll * S);
 	}
 	assert_non_null(strstr(problems(&f, true), "KeepConnections: Cilium's eBPF proxy"));
 	assert_string_equal(actions(&f, true, START), "-----");
@@ -301,7 +302,7 @@ static void test_first_update_fails(void **state)
 	_cleanup_(features_fini) struct features f;
 
 	(void)state;
-	features_init(&f, true, true);
+	features_init(&f, DATAPLANE_FULL, true);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, true, START);
 	features_updated(&f, FEATURE_FLOWS, xstrdup("x"), START);
@@ -327,24 +328,62 @@ static void test_settings(void **state)
 	struct features f;
 
 	(void)state;
-	features_init(&f, false, false);
+	features_init(&f, DATAPLANE_OFF, false);
 	features_changed(&f, DATAPLANE_NODES, START);
 	features_changed(&f, DATAPLANE_OBJECTS, START);
 	assert_true(f.due == USEC_NEVER);
 	assert_string_equal(problems(&f, false), "");
 
-	features_init(&f, false, true);
+	features_init(&f, DATAPLANE_OFF, true);
 	assert_string_equal(problems(&f, false),
 			    "KeepConnections: "
-			    "spec.dataPlane.enabled of the MetalLB resource is not set");
+			    "spec.dataPlane.enabled of the MetalLB resource is not true");
 
-	features_init(&f, true, false);
+	features_init(&f, DATAPLANE_FULL, false);
 	features_set_nodes(&f, &all_alive, true, START);
 	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, false), "");
 	assert_string_equal(problems(&f, true),
 			    "SpreadConnections: "
 			    "spec.dataPlane.keepConnections of the MetalLB resource is not set");
+}
+
+static void test_default_bypass(void **state)
+{
+	static const struct {
+		struct kernel_status status;
+		const char *problem;
+	} cases[] = {
+		{{.ipvs = true}, "DefaultBypass: kube-proxy runs in IPVS mode"},
+		{{.translates = true}, "DefaultBypass: an eBPF proxy"},
+		{{.proxy_replaced = true}, "DefaultBypass: Cilium's eBPF proxy"},
+		{{.base = -EPERM}, "DefaultBypass: the speaker lacks the capability NET_ADMIN"},
+		/* Only the other tables need "redir", which has bit 5. */
+		{{.base = -ENOENT, .missing_expressions = 3 << 5}, "CONFIG_NFT_NUMGEN"},
+	};
+	struct features f;
+
+	(void)state;
+	features_init(&f, DATAPLANE_BYPASS_ONLY, false);
+	features_set_kernel(&f, &healthy, START);
+	features_set_nodes(&f, &all_alive, true, START);
+	assert_string_equal(actions(&f, false, START), "URRRR");
+	assert_string_equal(problems(&f, false), "");
+	features_end_pass(&f, START, START);
+	features_changed(&f, DATAPLANE_OBJECTS, START);
+	assert_true(f.due == START + 10 * S);
+
+	features_set_nodes(&f, &one_dead, true, START);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		features_set_kernel(&f, &cases[i].status, START);
+		features_set_kernel(&f, &cases[i].status, START + 20 * S);
+		assert_string_equal(actions(&f, true, START + 20 * S), "RRRRR");
+		assert_non_null(strstr(problems(&f, false), cases[i].problem));
+		assert_null(strstr(problems(&f, false), "DataPlane"));
+	}
+
+	features_init(&f, DATAPLANE_BYPASS_ONLY, true);
+	assert_non_null(strstr(problems(&f, false), "KeepConnections: spec.dataPlane.enabled"));
 }
 
 static void test_successor(void **state)
@@ -380,6 +419,7 @@ int main(void)
 		cmocka_unit_test(test_first_update_fails),
 		cmocka_unit_test(test_skipped_vips),
 		cmocka_unit_test(test_settings),
+		cmocka_unit_test(test_default_bypass),
 		cmocka_unit_test(test_successor),
 	};
 

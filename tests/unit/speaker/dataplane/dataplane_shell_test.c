@@ -220,7 +220,7 @@ static void start(void)
 	assert_true(lab.helper >= 0);
 	if (lab.helper == 0) {
 		close(pair[0]);
-		dataplane_serve(pair[1]);
+		dataplane_serve(pair[1], lab.opt.default_bypass);
 		_exit(0);
 	}
 	close(pair[1]);
@@ -523,6 +523,118 @@ static void test_bypass(void **state)
 	expect_output(TABLES, true, "tables:\n");
 }
 
+/* ---- the default bypass ---- */
+
+static void start_default(void)
+{
+	lab.opt.data_plane = lab.opt.keep_connections = false;
+	lab.opt.default_bypass = true;
+	start_and_sync();
+}
+
+static void set_dead(bool dead)
+{
+	lab.other.bypassed = dead;
+	run_after(0);
+	run_after(0); /* After an idle period, the first pass only asks for a poll. */
+}
+
+static void test_default_bypass(void **state)
+{
+	(void)state;
+	shell("nft 'add table ip metallb-vips; add table ip6 metallb-flows'"); /* of a killed
+										  speaker */
+	start_default();
+	expect_output(TABLES, true, "tables:\n");
+	expect_problems("");
+
+	/* While all nodes are up, a change causes no request. */
+	put(API_SERVICE, SERVICE(81));
+	tick_plan();
+	dataplane_changed(lab.d, DATAPLANE_DECISIONS);
+	ev_run(lab.loop, EVRUN_NOWAIT);
+	assert_false(dataplane_is_busy(lab.d));
+
+	shared->now += 5 * S;
+	set_dead(true);
+	expect_output(TABLES, true, "tables: metallb-bypass\n");
+	expect_output("nft list ruleset", true, "192.0.2.1 . tcp . 81");
+	expect_metric("bypass_ports 1");
+	set_dead(false);
+	expect_output(TABLES, true, "tables:\n");
+
+	/* Not even a stale annotation makes the speaker leave its table behind. */
+	put(API_DAEMONSET, "{'metadata':{'namespace':'" NS
+			   "','name':'speaker','annotations':{'metallb.io/data-plane':'true'}}}");
+	set_dead(true);
+	expect_output(TABLES, true, "tables: metallb-bypass\n");
+	stop_helper();
+	expect_output(TABLES, true, "tables:\n");
+	assert_int_equal(lab.reports, 0);
+}
+
+/* The proxy changes between two of the rare polls of a healthy cluster. */
+static void test_default_bypass_stays_off(void **state)
+{
+	static const struct {
+		const char *change, *undo, *problem;
+	} cases[] = {
+		{"ip link add kube-ipvs0 type bridge", "ip link delete kube-ipvs0",
+		 "DefaultBypass: kube-proxy runs in IPVS mode"},
+		{"ip link add bpfin.cali type bridge", "ip link delete bpfin.cali",
+		 "DefaultBypass: Calico's eBPF"},
+		{"nft delete table ip kube-proxy", KUBE_PROXY,
+		 "DefaultBypass: found no kube-proxy"},
+	};
+
+	(void)state;
+	start_default();
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		shell(cases[i].change);
+		shared->now += 2 * S;
+		lab.other.bypassed = true;
+		for (int pass = 0; pass < 2; pass++) {
+			run_after(0);
+			expect_output(TABLES, true, "tables:\n");
+		}
+		expect_problems(cases[i].problem);
+		shell(cases[i].undo);
+		run_after(S);
+		expect_problems("");
+		expect_output(TABLES, true, "tables: metallb-bypass\n");
+		set_dead(false);
+	}
+}
+
+static void test_default_bypass_skips_own_ips(void **state)
+{
+	(void)state;
+	shell("ip link add unused type bridge; ip address add 192.0.2.1/32 dev unused");
+	start_default();
+	set_dead(true);
+	expect_output(TABLES, true, "tables:\n");
+
+	shell("ip address flush dev unused");
+	set_dead(false);
+	set_dead(true);
+	expect_output(TABLES, true, "tables: metallb-bypass\n");
+	shell("ip address add 192.0.2.1/24 dev eth0");
+	run_after(S);
+	expect_output(TABLES, true, "tables:\n");
+}
+
+/* The helper's role decides, not the speaker's requests. */
+static void test_bypass_helper_builds_no_other_table(void **state)
+{
+	(void)state;
+	lab.opt.default_bypass = true;
+	start_and_sync();
+	lab.other.forwards_flows = true;
+	set_dead(true);
+	expect_output(TABLES, true, "tables: metallb-bypass\n");
+	expect_output("ip link", false, TUNNEL_NAME);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -536,6 +648,11 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_stalled_helper, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_routed_peer, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_bypass, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_default_bypass, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_default_bypass_stays_off, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_default_bypass_skips_own_ips, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_bypass_helper_builds_no_other_table, setup,
+						teardown),
 	};
 
 	netns_require();
