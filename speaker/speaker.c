@@ -317,14 +317,10 @@ static void step_request(struct speaker *s)
 		ev_feed_event(s->loop, &s->step, EV_CUSTOM);
 }
 
-/*
- * Chooses between watching Nodes in table format and as full objects. The table format lists only
- * one IP per Node, but flow forwarding needs one of each family.
- */
+/* Chooses between watching Nodes in table format and as full objects; see node_detail.h. */
 static void nodes_detail_set(struct speaker *s)
 {
-	cache_watch_set_table(s->watch, API_NODE,
-			      !s->opt->keep_connections && !plan_context(s->plan)->detail.full);
+	cache_watch_set_table(s->watch, API_NODE, !plan_context(s->plan)->detail.full);
 }
 
 /* Applies the plan's changes and sends pending packets, logs and Events. */

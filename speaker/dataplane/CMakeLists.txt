@@ -7,7 +7,7 @@ target_link_libraries(dataplane_protocol_core PUBLIC base api helper_core PRIVAT
 # ---- in the speaker ----
 
 # The inputs of the rules, and the decision when to update them. No I/O.
-add_library(dataplane_view_core STATIC features.c members.c view.c)
+add_library(dataplane_view_core STATIC features.c members.c pod_ips.c view.c)
 target_link_libraries(dataplane_view_core PUBLIC dataplane_protocol_core plan_core PRIVATE warnings)
 
 add_library(dataplane STATIC dataplane.c)

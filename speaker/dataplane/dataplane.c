@@ -16,6 +16,7 @@
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/pod_ips.h"
 #include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/health/checks.h"
@@ -31,6 +32,9 @@ struct dataplane {
 	struct features features;
 	ev_timer timer; /* fires at features.due or, while busy, after STALL_TIMEOUT */
 	usec_t pass_start;
+	struct table pod_ips; /* see pod_ips.h */
+	bool pods_read;       /* `pod_ips` is up to date. */
+	size_t peers_skipped; /* as last logged */
 
 	bool busy, stalled;
 	struct dataplane_request request; /* in flight; without its view */
@@ -194,6 +198,22 @@ static bool remove_failed(struct dataplane *d, usec_t now)
 	return any;
 }
 
+static void add_nodes(struct dataplane *d, struct dataplane_view *v,
+		      const struct view_sources *from, struct arena *a)
+{
+	if (!d->pods_read && d->features.mode == DATAPLANE_FULL)
+		pod_ips_update(&d->pod_ips, from->cache);
+	d->pods_read = true;
+	size_t skipped = view_add_nodes(v, from, a);
+
+	if (skipped > 0 && skipped != d->peers_skipped && d->features.keep_connections)
+		log_warn("too many peers for keepConnections, ignoring the last ones by name",
+			 "limit", log_int(FLOW_PEERS_MAX), "ignored", log_int((long long)skipped),
+			 NULL);
+	d->peers_skipped = skipped;
+	d->features.paused_until = from->members->paused_until;
+}
+
 /* Sends the tables' updates to the helper. Returns false if the tables are up to date. */
 static bool reconcile(struct dataplane *d, usec_t now)
 {
@@ -205,8 +225,9 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,
 								d->o.opt->heartbeat_timeout}};
 	const struct member_list members = member_list_read(ctx->health, a, now);
+	const struct view_sources from = {&members, ctx->cache, d->o.links, &d->pod_ips};
 
-	view_add_nodes(&q.view, &members, ctx->cache, d->o.links, a);
+	add_nodes(d, &q.view, &from, a);
 	if (plan_spreads(d->o.plan))
 		view_add_interfaces(&q.view, d->o.links, a);
 	view_add_gateways(&q.view, ctx->cfg, d->o.links, a, NULL);
@@ -225,7 +246,7 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	if (!any)
 		return false;
 	if (dataplane_request_has_view(&q))
-		view_add_vips(&q.view, ctx->cache, &ctx->decisions, ctx->cfg, a);
+		view_add_vips(&q.view, &from, &ctx->decisions, ctx->cfg, a);
 	request_send(d, &q);
 	return true;
 }
@@ -349,6 +370,8 @@ void dataplane_object_changed(struct dataplane *d, enum api_kind kind)
 {
 	enum dataplane_input input;
 
+	if (kind == API_POD || kind == API_NODE)
+		d->pods_read = false;
 	if (features_input_of(kind, &input))
 		dataplane_changed(d, input);
 }
@@ -472,6 +495,7 @@ struct dataplane *dataplane_free(struct dataplane *d)
 		tables_remove(d);
 	ev_timer_stop(d->loop, &d->timer);
 	features_fini(&d->features);
+	table_fini(&d->pod_ips);
 	buf_fini(&d->reported);
 	free(d);
 	return NULL;

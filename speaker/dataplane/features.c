@@ -182,7 +182,8 @@ void features_changed(struct features *f, enum dataplane_input input, usec_t now
 bool features_input_of(enum api_kind kind, enum dataplane_input *out)
 {
 	*out = kind == API_ENDPOINTSLICE ? DATAPLANE_ENDPOINTS : DATAPLANE_OBJECTS;
-	return kind == API_SERVICE || kind == API_NODE || kind == API_ENDPOINTSLICE;
+	return kind == API_SERVICE || kind == API_NODE || kind == API_POD ||
+	       kind == API_ENDPOINTSLICE;
 }
 
 static void poll_schedule(struct features *f)
@@ -293,7 +294,7 @@ void features_updated(struct features *f, enum feature_id id, char *error, usec_
 void features_end_pass(struct features *f, usec_t start, usec_t end)
 {
 	f->pause_until = start + PAUSE_FACTOR * (end - start);
-	f->due = f->poll_at;
+	f->due = f->paused_until ? MIN(f->paused_until, f->poll_at) : f->poll_at;
 }
 
 bool features_have_successor(const struct api_object *daemonset)

@@ -25,7 +25,7 @@ enum dataplane_mode {
 
 enum dataplane_input {
 	DATAPLANE_NODES,     /* node states; applied without delay */
-	DATAPLANE_OBJECTS,   /* Services and Nodes */
+	DATAPLANE_OBJECTS,   /* Services, Nodes and speaker pods */
 	DATAPLANE_ENDPOINTS, /* EndpointSlices */
 	DATAPLANE_DECISIONS, /* PLAN_DECISIONS */
 	DATAPLANE_SHARES,    /* PLAN_SHARES */
@@ -42,12 +42,13 @@ struct feature {
 	usec_t good_until; /* USEC_NEVER unless `error` is set */
 };
 
-/* Callers set `spread_skipped`, and only read the other fields. */
+/* Callers set `spread_skipped` and `paused_until`, and only read the other fields. */
 struct features {
 	enum dataplane_mode mode;
 	bool keep_connections;
 	struct feature items[FEATURE_COUNT];
 	size_t spread_skipped; /* see spread_build() */
+	usec_t paused_until;   /* as in struct member_list */
 
 	usec_t due; /* of the next pass; USEC_NEVER if the data plane is disabled */
 	usec_t polled_at, poll_at, pause_until;

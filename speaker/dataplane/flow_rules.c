@@ -90,13 +90,18 @@ bool flow_is_reachable(const struct nft *n, const struct flow_peer *peer)
 	return flow_peer_ip(n, peer)->family != IP_NONE && peer->n_macs > 0;
 }
 
-uint32_t flow_flood_rate(const struct nft *n, const struct dataplane_view *v)
+uint32_t flow_count_reachable(const struct nft *n, const struct dataplane_view *v)
 {
-	uint32_t reachable = 0, rate;
+	uint32_t count = 0;
 
 	for (size_t i = 0; i < v->n_peers; i++)
-		if (flow_is_reachable(n, &v->peers[i]))
-			reachable++;
-	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
+		count += flow_is_reachable(n, &v->peers[i]);
+	return count;
+}
+
+uint32_t flow_flood_rate(const struct nft *n, const struct dataplane_view *v)
+{
+	uint32_t rate = COPY_RATE_MAX / (flow_count_reachable(n, v) ?: 1);
+
 	return MIN(rate, FLOOD_RATE_MAX);
 }

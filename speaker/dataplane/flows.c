@@ -3,17 +3,24 @@
  * Flow forwarding (docs/design/dataplane.md). Chains:
  *
  *	prerouting	after conntrack, before kube-proxy; dispatches to the others
- *	marked		copies from a peer, marked MARK_QUERY or MARK_FORWARD
- *	reply, peer-N	copies marked MARK_REPLY: the sender owns the connection
  *	misdirected	segments of a connection that this node does not track
  *	sources		skips clients outside the source ranges; see sources.h
- *	flood		sends a copy to every peer
+ *	flood		sends a query to every peer
+ *	unclaimed	passes a segment that no peer has claimed to kube-proxy
+ *	marked		all copies; replies to a query with a denial if the connection is unknown
+ *	tracked		copies of a connection that this node tracks
+ *	claim		after routing, replies to such a query with a claim
+ *	reply, peer-N	record a peer's claim or denial
+ *	denial		finds out whether all peers have sent a denial
  *	too-big		ICMP errors of path MTU discovery, which also belong to a connection
  *	tunnel		admits only copies from the VXLAN interface
  *	input, forward	admit only the nodes' own VXLAN packets
  *	before-ipvs, after-ipvs	hide outgoing copies from IPVS
  */
 #include "speaker/dataplane/tables.h"
+
+#include <net/if.h>
+#include <stdio.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/flows_impl.h"
@@ -23,11 +30,12 @@
 #define PRIORITY (-150) /* between conntrack (-200) and DNAT (-100) */
 
 /*
- * Minimum time to wait for a peer to claim a connection. A client retransmits after 0.2, 0.6 and
- * 1.4 s, so if no peer replies, the third retransmission gets a TCP reset.
+ * Minimum time to wait for a peer that sends neither a claim nor a denial. A client retransmits
+ * after 0.2, 0.6 and 1.4 s, so its third retransmission then goes to kube-proxy.
  */
 #define REPLY_TIMEOUT_MIN_MS 700
-#define CLIENT_RTO_MAX_MS    2600   /* Slower clients may time out without a reset. */
+#define CLIENT_RTO_MS        2600   /* a retransmission timeout before it has backed off */
+#define CLIENT_RTO_MAX_MS    120000 /* Linux's limit, which also exceeds its keepalive interval */
 #define CONNECTIONS_MAX      131072 /* capacity of each dynamic set */
 
 /* The limit for all VIPs together is this many times higher, so that one VIP cannot exhaust it. */
@@ -47,17 +55,17 @@ static void add_sets(struct nft *n)
 		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
 		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
 		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
-		/* connection -> next hop of the peer that tracks it */
-		{"known", dynamic | NFT_SET_MAP, connection, l->connection, l->type, l->len,
+		{SET_PAUSED, 0, TYPE_NFPROTO, 1, 0, 0, 0},
+		{SET_DOWN_LINKS, 0, TYPE_IFNAME, IFNAMSIZ, 0, 0, 0},
+		{SET_UNDELIVERABLE, 0, l->type, l->len, 0, 0, 0},
+		{SET_KNOWN, dynamic | NFT_SET_MAP, connection, l->connection, l->type, l->len,
 		 CONNECTIONS_MAX},
-		/* connections that a peer confirmed within CONFIRMED_MS */
-		{"confirmed", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
-		/*
-		 * Connections that no peer has claimed yet. They stay in "awaiting-reply" until the
-		 * reply timeout, and in "flooded" long enough to be reset.
-		 */
-		{"awaiting-reply", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
-		{"flooded", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{SET_CONFIRMED, dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{SET_AWAITING, dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{SET_FLOODED, dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{SET_SEARCHED, dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{SET_DENIED, dynamic, TYPE_CONCAT(connection, l->type), l->connection + l->len, 0,
+		 0, CONNECTIONS_MAX},
 		/* the rate limit of each VIP */
 		{"flood-rates", dynamic, l->type, l->len, 0, 0, CONNECTIONS_MAX},
 	};
@@ -85,38 +93,66 @@ static void add_prerouting(struct nft *n)
 }
 
 /*
- * Resets a connection that no peer claimed in time. An invalid segment may just be outside the
- * window of a local connection, so it triggers a reset only if it is a retransmitted FIN.
+ * Gives a segment the path that it would take without this table: kube-proxy picks the connection
+ * up, and a pod continues or resets it. Returns while a peer may only be paused.
  */
-static void add_reset(struct nft *n, bool invalid)
+static void add_unclaimed(struct nft *n, const struct dataplane_view *v)
 {
-	nft_rule_begin(n, "misdirected");
-	flow_match_state(n, invalid ? STATE_INVALID : STATE_NEW);
-	if (invalid)
-		flow_match_flag(n, FLAG_FIN);
-	flow_load_connection(n);
-	nft_lookup(n, "flooded", true, NFT_REG32_00, 0);
-	nft_lookup(n, "awaiting-reply", false, NFT_REG32_00, 0);
+	nft_rule_begin(n, "unclaimed");
+	nft_meta(n, NFT_META_NFPROTO, REST);
+	nft_lookup(n, SET_PAUSED, true, REST, 0);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
+
+	nft_rule_begin(n, "unclaimed");
 	nft_count(n, flow_counter_names[FLOW_RESET]);
-	nft_tcp_reset(n);
+	/* Conntrack picks up no FIN, so without IPVS, nothing would ever reply to this one. */
+	if (!v->ipvs) {
+		flow_match_state(n, STATE_INVALID);
+		flow_match_flag(n, FLAG_FIN);
+		nft_tcp_reset(n);
+	}
 	nft_rule_end(n);
+
+	nft_rule_begin(n, "unclaimed");
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
+}
+
+/* Adds the rules that end the search for a connection's node. */
+static void add_give_up(struct nft *n, const struct dataplane_view *v)
+{
+	static const char *const sets[] = {SET_FLOODED, SET_SEARCHED};
+
+	if (flow_count_reachable(n, v) == 0) {
+		nft_rule_begin(n, "misdirected");
+		flow_match_state(n, STATE_NEW);
+		nft_rule_end_with(n, NFT_JUMP, "unclaimed");
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++) {
+		nft_rule_begin(n, "misdirected");
+		flow_load_connection(n);
+		nft_lookup(n, sets[i], true, NFT_REG32_00, 0);
+		nft_lookup(n, SET_AWAITING, false, NFT_REG32_00, 0);
+		nft_rule_end_with(n, NFT_JUMP, "unclaimed");
+	}
+}
+
+/* A stalled peer may reply for as long as failure detection considers it alive. */
+static uint64_t reply_timeout_ms(const struct dataplane_view *v)
+{
+	uint64_t timeout_ms = (uint64_t)v->heartbeat_timeout / 1000;
+
+	return timeout_ms < REPLY_TIMEOUT_MIN_MS ? REPLY_TIMEOUT_MIN_MS : timeout_ms;
 }
 
 /*
  * Starts the timer within which a peer must claim the connection, unless that timer is already
- * running. A stalled peer may reply for as long as failure detection considers it alive. The
- * element of "flooded" must last until the client's next retransmission, whose interval doubles
- * each time (RFC 6298, section 5.5).
+ * running. The element of SET_FLOODED must last until an active client's next retransmission.
  */
 static void await_reply(struct nft *n, const struct dataplane_view *v)
 {
-	uint64_t timeout_ms = (uint64_t)v->heartbeat_timeout / 1000;
-
-	if (timeout_ms < REPLY_TIMEOUT_MIN_MS)
-		timeout_ms = REPLY_TIMEOUT_MIN_MS;
-	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0,
-		   2 * timeout_ms + CLIENT_RTO_MAX_MS);
-	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, timeout_ms);
+	nft_dynset(n, SET_AWAITING, NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, reply_timeout_ms(v));
+	nft_dynset(n, SET_FLOODED, NFT_DYNSET_OP_ADD, NFT_REG32_00, 0,
+		   2 * reply_timeout_ms(v) + CLIENT_RTO_MS);
 }
 
 static void add_misdirected(struct nft *n, const struct dataplane_view *v)
@@ -132,18 +168,13 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_rule_end_with(n, NFT_RETURN, NULL);
 	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6 ? 1 : 0], "misdirected");
 
-	/* Replacing the rules empties the sets, so all timers start again when resets resume. */
-	if (!v->peer_paused) {
-		add_reset(n, false);
-		add_reset(n, true);
-	}
-	mark_add_clamp_rule(n, "misdirected");
+	add_give_up(n, v);
 	for (int confirmed = 1; confirmed >= 0; confirmed--) {
 		nft_rule_begin(n, "misdirected");
 		flow_load_connection(n);
 		if (confirmed)
-			nft_lookup(n, "confirmed", true, NFT_REG32_00, 0);
-		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
+			nft_lookup(n, SET_CONFIRMED, true, NFT_REG32_00, 0);
+		nft_lookup(n, SET_KNOWN, true, NFT_REG32_00, ADDRESS);
 		if (!confirmed)
 			await_reply(n, v);
 		mark_send_copy(n, confirmed ? MARK_FORWARD : MARK_QUERY, ADDRESS);
@@ -175,6 +206,12 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 	nft_count(n, flow_counter_names[FLOW_FLOODED]);
 	flow_load_connection(n);
 	await_reply(n, v);
+	/*
+	 * The intervals of retransmissions double (RFC 6298, section 5.5). This set is separate and
+	 * comes last, because a port scan can fill it, which must not stop the claims.
+	 */
+	nft_dynset(n, SET_SEARCHED, NFT_DYNSET_OP_ADD, NFT_REG32_00, 0,
+		   2 * reply_timeout_ms(v) + CLIENT_RTO_MAX_MS);
 	nft_rule_end(n);
 
 	for (size_t i = 0; i < v->n_peers; i++) {
@@ -219,7 +256,8 @@ static void add_port_inversion(struct nft *n, const char *chain, int32_t priorit
 
 static void add_rules(struct nft *n, const struct dataplane_view *v)
 {
-	static const char *const chains[] = {"marked", "reply", "misdirected", "flood", "too-big"};
+	static const char *const chains[] = {"misdirected", "flood", "unclaimed", "marked",
+					     "too-big"};
 
 	add_sets(n);
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
@@ -232,22 +270,39 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 		add_port_inversion(n, "after-ipvs", OUTPUT_AFTER_IPVS);
 	}
 	add_prerouting(n);
-	flow_add_reply(n);
-	flow_add_marked(n);
 	add_misdirected(n, v);
 	add_flood(n, v);
+	add_unclaimed(n, v);
+	flow_add_copies(n, v);
 	flow_add_too_big(n, v);
-	flow_add_peers(n, v->peers, v->n_peers);
 }
 
-static void add_ports(struct ruleset *rules, const struct dataplane_vip *vip)
+static void add_vip(struct ruleset *rules, const struct dataplane_vip *vip)
 {
+	const struct set_key ip = key_of_ip(&vip->ip);
+
+	if (vip->undeliverable)
+		ruleset_add_member(rules, SET_UNDELIVERABLE, &ip);
 	for (size_t i = 0; i < vip->service->n_ports; i++) {
-		struct set_key key = key_of_ip(&vip->ip);
+		struct set_key key = ip;
 
 		key_add_port(&key, vip->service->ports[i].port);
 		if (vip->service->ports[i].protocol == SVC_TCP)
 			ruleset_add_member(rules, SET_SERVICES, &key);
+	}
+}
+
+/* These states are set members, because different rules would empty the dynamic sets. */
+static void add_node_states(struct ruleset *rules, const struct nft_family *f,
+			    const struct dataplane_view *v)
+{
+	if (v->peer_paused)
+		ruleset_add_member(rules, SET_PAUSED, &(struct set_key){1, {f->nfproto}});
+	for (size_t i = 0; i < v->down_links.n; i++) {
+		struct set_key key = {IFNAMSIZ};
+
+		snprintf((char *)key.b, IFNAMSIZ, "%s", v->down_links.items[i]);
+		ruleset_add_member(rules, SET_DOWN_LINKS, &key);
 	}
 }
 
@@ -257,9 +312,10 @@ struct ruleset *flows_build(const struct dataplane_view *v)
 
 	for (const struct nft_family *f = nft_families; f < nft_families + NFT_FAMILIES; f++) {
 		add_rules(ruleset_add_family(rules, f->nfproto), v);
+		add_node_states(rules, f, v);
 		for (size_t i = 0; i < v->n_vips; i++)
 			if (v->vips[i].ip.family == f->ip)
-				add_ports(rules, &v->vips[i]);
+				add_vip(rules, &v->vips[i]);
 		sources_add_members(rules, f, v);
 	}
 	return ruleset_finish(rules);

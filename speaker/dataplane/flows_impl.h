@@ -19,17 +19,30 @@
 #define FLAG_SYN 0x02
 
 /* Conntrack state bits; see the kernel's nft_ct.c. */
-#define STATE_INVALID   1u
-#define STATE_RELATED   4u
-#define STATE_NEW       8u
-#define STATE_UNTRACKED 64u
+#define STATE_INVALID     1u
+#define STATE_ESTABLISHED 2u
+#define STATE_RELATED     4u
+#define STATE_NEW         8u
+#define STATE_UNTRACKED   64u
 
-#define SET_SERVICES "services" /* VIP . port */
+#define SET_SERVICES      "services" /* VIP . port */
+#define SET_PAUSED        "paused" /* has the table's family while a Down peer may only be paused */
+#define SET_DOWN_LINKS    "down-links"    /* names of this node's interfaces */
+#define SET_UNDELIVERABLE "undeliverable" /* VIPs; see struct dataplane_vip */
 
 /* The next three sets are keyed by the peers' source MAC addresses. */
 #define SET_NODES     "nodes"
 #define SET_ADDRESSES "addresses" /* maps to the peer's next hop */
 #define SET_CHAINS    "chains"    /* maps to the peer's chain */
+
+/* The dynamic sets are keyed by the connection. */
+#define SET_KNOWN     "known"     /* maps to the next hop of the peer that tracks the connection */
+#define SET_CONFIRMED "confirmed" /* That peer has just claimed the connection. */
+#define SET_AWAITING  "awaiting-reply" /* The peers still have time to claim the connection. */
+#define SET_FLOODED   "flooded"        /* No claim has followed a query of the last seconds. */
+#define SET_SEARCHED                                                                               \
+	"searched"          /* No claim has followed a query to all peers of the last minutes. */
+#define SET_DENIED "denied" /* connection . the next hop of a peer that does not track it */
 
 /* ---- flow_rules.c ---- */
 
@@ -65,15 +78,17 @@ void flow_jump_if_marked(struct nft *n, const char *chain);
 const struct ip *flow_peer_ip(const struct nft *n, const struct flow_peer *peer);
 /* Reports whether copies can be exchanged with the peer in the builder's IP family. */
 bool flow_is_reachable(const struct nft *n, const struct flow_peer *peer);
+uint32_t flow_count_reachable(const struct nft *n, const struct dataplane_view *v);
 /* Returns how many packets per second one VIP may have copied to all peers. */
 uint32_t flow_flood_rate(const struct nft *n, const struct dataplane_view *v);
 
 /* ---- flow_copies.c ---- */
 
-void flow_add_reply(struct nft *n);
-void flow_add_marked(struct nft *n);
-/* Adds the peers' chains, and the elements of the sets that are keyed by their MAC addresses. */
-void flow_add_peers(struct nft *n, const struct flow_peer *peers, size_t n_peers);
+/*
+ * Adds the rules of the chain "marked", the chains that follow it, and the elements of the sets
+ * that are keyed by the peers' MAC addresses. The chain "unclaimed" must exist.
+ */
+void flow_add_copies(struct nft *n, const struct dataplane_view *v);
 
 /* ---- flow_errors.c ---- */
 

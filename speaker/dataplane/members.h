@@ -5,6 +5,7 @@
 #ifndef SPEAKER_DATAPLANE_MEMBERS_H
 #define SPEAKER_DATAPLANE_MEMBERS_H
 
+#include "metallb/api.h"
 #include "metallb/arena.h"
 #include "metallb/clock.h"
 #include "speaker/net/frame.h"
@@ -24,7 +25,13 @@ struct member_list {
 	size_t n;
 	bool isolated; /* This node reaches only a minority, or its API cache is stale. */
 	bool complete; /* Every peer of the health engine has a known state. */
-	bool paused;   /* A node that forwards flows has just gone Down, and may only be paused. */
+	/* Until then, a Down node that forwards flows may only be paused. 0 if there is none. */
+	usec_t paused_until;
+
+	/* The next fields describe this node, if it forwards flows. */
+	struct strs down_links;
+	unsigned faults; /* the enum node_fault bits that affect the traffic of VIPs */
+	const struct health *health;
 };
 
 /*
@@ -32,5 +39,11 @@ struct member_list {
  * from the health engine until its next input.
  */
 struct member_list member_list_read(const struct health *h, struct arena *a, usec_t now);
+/*
+ * Reports whether a fault keeps this node from serving the clients of a VIP. `interfaces` are those
+ * that the VIP's advertisements name, if any.
+ */
+bool member_list_lacks_path(const struct member_list *list, const struct ip *vip,
+			    const struct strs *interfaces);
 
 #endif

@@ -19,6 +19,7 @@
 #define ELEMENTS_MAX  32 /* per message; each takes less than 200 bytes */
 #define TCP_CHECKSUM  16 /* offset */
 #define ICMP_CHECKSUM 2
+#define IPV4_CHECKSUM 10
 #define HASH_SEED     1 /* the default is random */
 
 const struct nft_family nft_families[NFT_FAMILIES] = {
@@ -302,14 +303,23 @@ void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
-void nft_ct_original_destination(struct nft *n, uint32_t reg)
+static void ct_original(struct nft *n, enum nft_ct_keys key, uint32_t reg)
 {
 	struct nftnl_expr *e = expression(n, "ct");
 
-	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY,
-			   n->family == NFPROTO_IPV4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
 	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, IP_CT_DIR_ORIGINAL);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
+}
+
+void nft_ct_original_destination(struct nft *n, uint32_t reg)
+{
+	ct_original(n, n->family == NFPROTO_IPV4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6, reg);
+}
+
+void nft_ct_original_port(struct nft *n, uint32_t reg)
+{
+	ct_original(n, NFT_CT_PROTO_DST, reg);
 }
 
 void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg)
@@ -415,27 +425,40 @@ void nft_meter_over(struct nft *n, const char *set, uint32_t key, uint32_t rate,
 	nftnl_expr_set(e, NFTNL_EXPR_DYNSET_EXPR, limit, 0); /* takes ownership */
 }
 
-static void payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg,
-			uint32_t checksum)
+/* `checksum` is the offset of the header's checksum, or 0 if the header has none. */
+static struct nftnl_expr *payload_set(struct nft *n, enum nft_payload_bases base, uint32_t offset,
+				      uint32_t len, uint32_t reg, uint32_t checksum)
 {
 	struct nftnl_expr *e = expression(n, "payload");
 
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_SREG, reg);
-	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_BASE, base);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_OFFSET, offset);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_LEN, len);
-	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_TYPE,
+			   checksum ? NFT_PAYLOAD_CSUM_INET : NFT_PAYLOAD_CSUM_NONE);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_OFFSET, checksum);
+	return e;
 }
 
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg)
 {
-	payload_set(n, offset, len, reg, TCP_CHECKSUM);
+	payload_set(n, NFT_PAYLOAD_TRANSPORT_HEADER, offset, len, reg, TCP_CHECKSUM);
 }
 
 void nft_icmp_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg)
 {
-	payload_set(n, offset, len, reg, ICMP_CHECKSUM);
+	payload_set(n, NFT_PAYLOAD_TRANSPORT_HEADER, offset, len, reg, ICMP_CHECKSUM);
+}
+
+void nft_destination_set(struct nft *n, uint32_t reg)
+{
+	bool v4 = n->family == NFPROTO_IPV4;
+	const struct nft_family *f = &nft_families[v4 ? 0 : 1];
+	struct nftnl_expr *e = payload_set(n, NFT_PAYLOAD_NETWORK_HEADER, f->destination, f->len,
+					   reg, v4 ? IPV4_CHECKSUM : 0);
+
+	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR);
 }
 
 void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark)

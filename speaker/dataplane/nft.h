@@ -37,6 +37,7 @@ enum {
 	TYPE_PROTOCOL = 12,
 	TYPE_PORT = 13,
 	TYPE_MARK = 19,
+	TYPE_IFNAME = 41,
 };
 #define TYPE_CONCAT(a, b) ((a) << 6 | (b))
 
@@ -108,8 +109,9 @@ void nft_payload(struct nft *n, enum nft_payload_bases base, uint32_t offset, ui
 void nft_meta(struct nft *n, enum nft_meta_keys key, uint32_t reg);
 /* Loads the conntrack data `key` into register `reg`. */
 void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg);
-/* Loads the destination IP before DNAT into register `reg`. */
+/* These two load the destination IP and the destination port before DNAT into register `reg`. */
 void nft_ct_original_destination(struct nft *n, uint32_t reg);
+void nft_ct_original_port(struct nft *n, uint32_t reg);
 /* Looks up the route for the packet fields in `flags` (NFTA_FIB_F_*) into register `reg`. */
 void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg);
 /* Loads a constant into register `reg`. */
@@ -142,6 +144,8 @@ void nft_meter_over(struct nft *n, const char *set, uint32_t key, uint32_t rate,
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
 /* Does the same for an ICMP or ICMPv6 header. */
 void nft_icmp_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
+/* Writes the destination IP, and updates the checksums that cover it. */
+void nft_destination_set(struct nft *n, uint32_t reg);
 /* Sets the bits `mask` of the packet mark to `mark`. Overwrites NFT_REG32_00. */
 void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark);
 /* Sets the conntrack data `key` from register `reg`. */

@@ -57,6 +57,7 @@ static void put_vip(struct buf *out, const struct dataplane_vip *vip, const stru
 	field_put_ip(out, &vip->ip);
 	field_put_u8(out, vip->announced);
 	field_put_u8(out, vip->is_node_ip);
+	field_put_u8(out, vip->undeliverable);
 	field_put_ip(out, &vip->gateway);
 	field_put_string(out, s->session_affinity);
 	field_put_string(out, s->external_traffic_policy);
@@ -127,6 +128,7 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 	field_put_ip(out, &v->self4);
 	field_put_ip(out, &v->self6);
 	put_strings(out, &v->interfaces);
+	put_strings(out, &v->down_links);
 	put_strings(out, &v->dead);
 	field_put_u32(out, v->n_peers);
 	for (size_t i = 0; i < v->n_peers; i++)
@@ -212,6 +214,7 @@ static void take_vip(struct rd *r, struct arena *a, struct dataplane_vip *vip)
 	require(r, helper_accepts_vip(&vip->ip));
 	vip->announced = field_take_u8(r, true);
 	vip->is_node_ip = field_take_u8(r, true);
+	vip->undeliverable = field_take_u8(r, true);
 	vip->gateway = take_optional_ip(r, vip->ip.family);
 	s->session_affinity = field_take_string(r, ANY_LENGTH);
 	s->external_traffic_policy = field_take_string(r, ANY_LENGTH);
@@ -284,6 +287,7 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 	v->self4 = take_optional_ip(r, IP_V4);
 	v->self6 = take_optional_ip(r, IP_V6);
 	v->interfaces = take_strings(r, DEVICE_NAME_MAX, a);
+	v->down_links = take_strings(r, DEVICE_NAME_MAX, a);
 	v->dead = take_strings(r, ANY_LENGTH, a);
 	v->dead = strs_sorted(a, &v->dead);
 

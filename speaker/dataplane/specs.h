@@ -43,7 +43,7 @@ enum flow_counter {
 	FLOW_FORWARDED,    /* copied to the peer that tracks the connection */
 	FLOW_ACCEPTED,     /* from a peer, tracked here */
 	FLOW_UNKNOWN,      /* from a peer, not tracked here */
-	FLOW_RESET,        /* no node tracks the connection */
+	FLOW_RESET,        /* no node claims the connection, so kube-proxy gets the segment */
 	FLOW_RATE_LIMITED, /* dropped by the rate limit */
 	FLOW_UNTRACKED,    /* exempt from conntrack, which rules out flow forwarding */
 	FLOW_COUNTERS

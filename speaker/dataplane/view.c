@@ -5,6 +5,7 @@
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/pod_ips.h"
 #include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/helper/request.h"
@@ -15,24 +16,44 @@
 
 /* ---- nodes ---- */
 
-/*
- * Returns the first IP of `family`, or of any family for IP_NONE. `node` may be NULL. If `links` is
- * not NULL, only on-link IPs count.
- */
-static struct ip node_ip(const struct node *node, uint8_t family, const struct links *links)
-{
-	struct ip ip;
+struct node_ips {
+	struct ip *items;
+	size_t n;
+};
 
-	for (size_t i = 0; node && i < node->addresses.n; i++)
-		if (ip_parse(node->addresses.items[i], &ip) &&
-		    (family == IP_NONE || ip.family == family) &&
-		    (!links || links_find_by_subnet(links, &ip)))
-			return ip;
+/* Returns the IPs of the Node, followed by those of its speaker pod. */
+static struct node_ips node_ips(const struct view_sources *from, const char *name, struct arena *a)
+{
+	const struct node *node = cache_find(from->cache, API_NODE, NULL, name);
+	const struct node_pod_ips *pod = table_find(from->pod_ips, name);
+	struct node_ips ips = {0};
+
+	if (!node)
+		return ips;
+	ips.items = arena_calloc(a, node->addresses.n + ARRAY_SIZE(pod->items), sizeof(*ips.items));
+	for (size_t i = 0; i < node->addresses.n; i++)
+		ips.n += ip_parse(node->addresses.items[i], &ips.items[ips.n]);
+	for (size_t i = 0; pod && i < ARRAY_SIZE(pod->items); i++)
+		if (pod->items[i].family != IP_NONE)
+			ips.items[ips.n++] = pod->items[i];
+	return ips;
+}
+
+/*
+ * Returns the first IP of `family`, or of any family for IP_NONE. If `links` is not NULL, only
+ * on-link IPs count.
+ */
+static struct ip node_ip(struct node_ips node, uint8_t family, const struct links *links)
+{
+	for (size_t i = 0; i < node.n; i++)
+		if ((family == IP_NONE || node.items[i].family == family) &&
+		    (!links || links_find_by_subnet(links, &node.items[i])))
+			return node.items[i];
 	return (struct ip){0};
 }
 
 /* Uses the tunnel for each enabled family in which the peer has an IP, but none that is on-link. */
-static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const struct ip *local,
+static void peer_add_tunnel(struct flow_peer *p, struct node_ips node, const struct ip *local,
 			    bool has_ipv6, size_t number)
 {
 	struct ip remote = node_ip(node, local->family, NULL);
@@ -50,20 +71,22 @@ static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const 
 		p->v6 = tunnel_address(IP_V6, number);
 }
 
-static void add_peers(struct dataplane_view *v, const struct member_list *members,
-		      const struct cache *cache, const struct links *links, struct arena *a)
+/* Returns the number of peers that are left out. */
+static size_t add_peers(struct dataplane_view *v, const struct view_sources *from, struct arena *a)
 {
-	struct flow_peer *peers = arena_calloc(a, members->n, sizeof(*peers));
-	struct ip local = node_ip(cache_find(cache, API_NODE, NULL, v->self), IP_NONE, links);
+	const struct links *links = from->links;
+	struct flow_peer *peers = arena_calloc(a, from->members->n, sizeof(*peers));
+	struct ip local = node_ip(node_ips(from, v->self, a), IP_NONE, links);
 	bool has_ipv6 = links_have_ipv6(links);
+	size_t skipped = 0;
 
-	for (size_t i = 0; i < members->n && v->n_peers < FLOW_PEERS_MAX; i++) {
-		const struct member_info *m = &members->items[i];
-		const struct node *node =
-			m->forwards_flows ? cache_find(cache, API_NODE, NULL, m->name) : NULL;
+	for (size_t i = 0; i < from->members->n; i++) {
+		const struct member_info *m = &from->members->items[i];
 
-		if (!node)
+		skipped += m->forwards_flows && v->n_peers == FLOW_PEERS_MAX;
+		if (!m->forwards_flows || v->n_peers == FLOW_PEERS_MAX)
 			continue;
+		struct node_ips node = node_ips(from, m->name, a);
 		struct flow_peer p = {m->name, node_ip(node, IP_V4, links),
 				      node_ip(node, IP_V6, links)};
 
@@ -76,6 +99,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 			peers[v->n_peers++] = p;
 	}
 	v->peers = peers;
+	return skipped;
 }
 
 void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a)
@@ -93,20 +117,22 @@ void view_add_interfaces(struct dataplane_view *v, const struct links *links, st
 	v->interfaces = (struct strs){names, n};
 }
 
-void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
-		    const struct cache *cache, const struct links *links, struct arena *a)
+size_t view_add_nodes(struct dataplane_view *v, const struct view_sources *from, struct arena *a)
 {
-	const struct node *self = cache_find(cache, API_NODE, NULL, v->self);
+	const struct member_list *members = from->members;
+	struct node_ips self = node_ips(from, v->self, a);
 	const char **dead = arena_calloc(a, members->n, sizeof(*dead));
 
 	for (size_t i = 0; i < members->n; i++)
 		if (members->items[i].bypassed)
 			dead[v->dead.n++] = members->items[i].name;
 	v->dead.items = dead;
-	v->peer_paused = members->paused;
-	v->self4 = node_ip(self, IP_V4, links);
-	v->self6 = node_ip(self, IP_V6, links);
-	add_peers(v, members, cache, links, a);
+	v->peer_paused = members->paused_until != 0;
+	v->down_links = members->down_links;
+	v->faults = members->faults;
+	v->self4 = node_ip(self, IP_V4, from->links);
+	v->self6 = node_ip(self, IP_V6, from->links);
+	return add_peers(v, from, a);
 }
 
 uint64_t view_hash_nodes(const struct dataplane_view *v)
@@ -115,10 +141,13 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 
 	buf_add(&b, &v->ipvs, sizeof(v->ipvs));
 	buf_add(&b, &v->peer_paused, sizeof(v->peer_paused));
+	buf_add(&b, &v->faults, sizeof(v->faults));
 	buf_add(&b, &v->self4, sizeof(v->self4));
 	buf_add(&b, &v->self6, sizeof(v->self6));
 	for (size_t i = 0; i < v->interfaces.n; i++)
 		buf_printf(&b, "interface %s\n", v->interfaces.items[i]);
+	for (size_t i = 0; i < v->down_links.n; i++)
+		buf_printf(&b, "down %s\n", v->down_links.items[i]);
 	for (size_t i = 0; i < v->dead.n; i++)
 		buf_printf(&b, "dead %s\n", v->dead.items[i]);
 	for (size_t i = 0; i < v->n_peers; i++) {
@@ -193,15 +222,17 @@ static bool uses_kube_proxy(const struct service *s)
 	return !s->ingress_proxied && !labels_get(&s->obj.meta.labels, PROXY_NAME_LABEL);
 }
 
-static void collect_node_ips(const struct cache *cache, struct table *out)
+static void collect_node_ips(const struct view_sources *from, struct table *out, struct arena *a)
 {
 	const struct node *node;
-	struct ip ip;
 
-	for (size_t pos = 0; (node = kube_store_next(cache_store(cache, API_NODE), &pos, NULL));)
-		for (size_t i = 0; i < node->addresses.n; i++)
-			if (ip_parse(node->addresses.items[i], &ip))
-				table_set_n(out, &ip, sizeof(ip), out);
+	for (size_t pos = 0;
+	     (node = kube_store_next(cache_store(from->cache, API_NODE), &pos, NULL));) {
+		struct node_ips ips = node_ips(from, node->obj.meta.name, a);
+
+		for (size_t i = 0; i < ips.n; i++)
+			table_set_n(out, &ips.items[i], sizeof(struct ip), out);
+	}
 }
 
 /* Returns the gateway that view_add_gateways() has selected for the VIP, or IP_NONE. */
@@ -218,14 +249,15 @@ static struct ip gateway_of(const struct dataplane_view *v, const struct config 
 	return (struct ip){0};
 }
 
-void view_add_vips(struct dataplane_view *v, const struct cache *cache,
+void view_add_vips(struct dataplane_view *v, const struct view_sources *from,
 		   const struct table *decisions, const struct config *config, struct arena *a)
 {
-	_cleanup_(table_fini) struct table node_ips = {0};
+	_cleanup_(table_fini) struct table of_nodes = {0};
+	const struct cache *cache = from->cache;
 	struct dataplane_vip *vips;
 	size_t max = 0;
 
-	collect_node_ips(cache, &node_ips);
+	collect_node_ips(from, &of_nodes, a);
 	table_for_each (decisions, e)
 		max += ((const struct applied_decision *)e->value)->d.n_ips;
 	v->vips = vips = arena_calloc(a, max, sizeof(*vips));
@@ -245,10 +277,12 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache,
 				.announced = announce_l2_responds(&d->l2.ips[i]) ||
 					     d->bgp.reasons[i] == ANNOUNCE_YES,
 				.is_node_ip =
-					table_find_n(&node_ips, &d->ips[i], sizeof(struct ip)),
+					table_find_n(&of_nodes, &d->ips[i], sizeof(struct ip)),
 				.shares = d->l2.ips[i].shares,
 				.n_shares = d->l2.ips[i].n_shares,
 				.gateway = gateway_of(v, config, s, &d->ips[i]),
+				.undeliverable = member_list_lacks_path(from->members, &d->ips[i],
+									&d->l2.ips[i].interfaces),
 			};
 		}
 	}

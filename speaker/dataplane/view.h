@@ -31,7 +31,8 @@ struct dataplane_vip {
 	bool is_node_ip;                     /* also the address of a Node */
 	const struct announce_share *shares; /* the nodes that spreadConnections uses */
 	size_t n_shares;
-	struct ip gateway; /* the return gateway that this node uses; IP_NONE: none */
+	struct ip gateway;  /* the return gateway that this node uses; IP_NONE: none */
+	bool undeliverable; /* A fault keeps this node from serving the VIP's clients. */
 };
 
 /* Another node that has the flow forwarding rules. */
@@ -56,6 +57,9 @@ struct dataplane_view {
 	const struct flow_peer *peers; /* sorted by name */
 	size_t n_peers;
 	bool peer_paused; /* A node that is missing from `peers` may return with its connections. */
+	struct strs
+		down_links; /* this node's interfaces that are down; only with keepConnections */
+	unsigned faults;    /* enum node_fault bits from which `undeliverable` follows */
 
 	const struct dataplane_vip
 		*vips; /* of all nodes, so that the rules are ready when a VIP moves */
@@ -72,12 +76,19 @@ static inline bool has_affinity(const struct service *service)
 	return strcmp(service->session_affinity, "ClientIP") == 0;
 }
 
+/* What a view is built from. All pointers are borrowed. */
+struct view_sources {
+	const struct member_list *members;
+	const struct cache *cache;
+	const struct links *links;
+	const struct table *pod_ips; /* see pod_ips.h */
+};
+
 /*
- * Fills in this node's IPs, the dead nodes and the peers. The caller sets `self`, `ipvs` and
- * `heartbeat_timeout`.
+ * Fills in this node's IPs and faults, the dead nodes and the peers. The caller sets `self`, `ipvs`
+ * and `heartbeat_timeout`. Returns the number of peers beyond FLOW_PEERS_MAX, which are left out.
  */
-void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
-		    const struct cache *cache, const struct links *links, struct arena *a);
+size_t view_add_nodes(struct dataplane_view *v, const struct view_sources *from, struct arena *a);
 /* Fills in the interfaces, which only spreadConnections needs. */
 void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a);
 /*
@@ -87,7 +98,7 @@ void view_add_interfaces(struct dataplane_view *v, const struct links *links, st
 void view_add_gateways(struct dataplane_view *v, const struct config *config,
 		       const struct links *links, struct arena *a, json_object *problems);
 /* Fills in the VIPs from the plan's decisions. Omits those that kube-proxy does not handle. */
-void view_add_vips(struct dataplane_view *v, const struct cache *cache,
+void view_add_vips(struct dataplane_view *v, const struct view_sources *from,
 		   const struct table *decisions, const struct config *config, struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */
 uint64_t view_hash_nodes(const struct dataplane_view *v);

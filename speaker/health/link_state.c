@@ -347,10 +347,17 @@ bool link_state_has_other_up(const struct health_node *node, const char *name,
 
 bool link_state_in_subnet(const struct health_node *node, const struct ip *vip)
 {
+	return link_state_link_in_subnet(node, NULL, vip);
+}
+
+bool link_state_link_in_subnet(const struct health_node *node, const char *name,
+			       const struct ip *ip)
+{
 	struct subnet subnet;
 
 	for (size_t pos = 0; subnet_next(node, &pos, &subnet);)
-		if (prefix_contains(&subnet.prefix, vip))
+		if (prefix_contains(&subnet.prefix, ip) &&
+		    (!name || strcmp(subnet.link, name) == 0))
 			return true;
 	return false;
 }

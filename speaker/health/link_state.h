@@ -76,6 +76,9 @@ bool link_state_has_other_up(const struct health_node *node, const char *name,
 			     enum ip_family family);
 /* Reports whether the node has published a subnet that contains `vip`. */
 bool link_state_in_subnet(const struct health_node *node, const struct ip *vip);
+/* Does the same for the subnets of one interface. NULL stands for any interface. */
+bool link_state_link_in_subnet(const struct health_node *node, const char *name,
+			       const struct ip *ip);
 
 /* The state of a node's link to a VIP's network, ordered from best to worst. */
 enum vip_link { VIP_LINK_UP, VIP_LINK_UNCERTAIN, VIP_LINK_DOWN, VIP_LINK_MISSING };

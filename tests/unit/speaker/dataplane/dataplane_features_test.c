@@ -110,7 +110,9 @@ static void test_object_kinds(void **state)
 		if (features_input_of(kind, &input))
 			features_changed(&f, input, START);
 		assert_string_equal(actions(&f, true, START),
-				    kind == API_SERVICE || kind == API_NODE ? "UUUUU" : others);
+				    kind == API_SERVICE || kind == API_NODE || kind == API_POD
+					    ? "UUUUU"
+					    : others);
 	}
 }
 

@@ -162,14 +162,14 @@ static void test_down_node_may_be_paused(void **state)
 	set_status(m, 1, 0, FLAG_FLOW_FORWARDING);
 	m->nodes[2].off = true; /* does not forward flows */
 	mesh_run(m, SEC);
-	assert_false(members_at(m, m->now).paused);
+	assert_false(members_at(m, m->now).paused_until);
 	m->nodes[1].off = true;
 	mesh_run(m, 5500 * MS);
-	assert_true(members_at(m, m->now).paused);
-	assert_false(members_at(m, m->now + 2 * SEC).paused);
+	assert_true(members_at(m, m->now).paused_until);
+	assert_false(members_at(m, m->now + 2 * SEC).paused_until);
 	m->nodes[1].off = false;
 	mesh_run(m, 20 * MS);
-	assert_false(members_at(m, m->now).paused);
+	assert_false(members_at(m, m->now).paused_until);
 	mesh_free(m);
 }
 
@@ -180,6 +180,15 @@ static void publish_link(struct mesh *m, size_t node, uint8_t number, uint8_t fl
 
 	snprintf(name, sizeof(name), "eth%d", number);
 	health_publish(m->nodes[node].health, RECORD_LINK, name, value, sizeof(value));
+}
+
+/* Publishes an IPv4 address with the prefix length 24. */
+static void publish_subnet(struct mesh *m, size_t node, const char *key, const struct ip *ip)
+{
+	const uint8_t value[] = {24, ip->b[0], ip->b[1], ip->b[2], ip->b[3]};
+
+	assert_int_equal(ip->family, IP_V4);
+	health_publish(m->nodes[node].health, RECORD_SUBNET, key, value, sizeof(value));
 }
 
 static void test_macs(void **state)
@@ -195,13 +204,48 @@ static void test_macs(void **state)
 
 	assert_int_equal(list.n, 1);
 	assert_string_equal(list.items[0].name, m->nodes[1].name);
-	assert_int_equal(list.items[0].n_macs, 1);
+	assert_int_equal(list.items[0].n_macs, 2);
 	assert_int_equal(list.items[0].macs[0].b[5], 1);
 
-	for (uint8_t i = 0; i <= FLOW_MACS_MAX; i++)
+	/* The youngest interfaces have the node IP and another subnet. */
+	for (uint8_t i = 0; i <= 30; i++)
 		publish_link(m, 1, i, LINK_UP);
+	const struct ip other = ip_of("198.51.100.1");
+
+	publish_subnet(m, 1, "eth29 198.51.100.0/24", &other);
+	publish_subnet(m, 1, "eth30 node", &health_self(m->nodes[1].health)->addr);
 	mesh_run(m, SEC);
-	assert_int_equal(members_at(m, m->now).items[0].n_macs, FLOW_MACS_MAX);
+	list = members_at(m, m->now);
+	assert_int_equal(list.items[0].n_macs, FLOW_MACS_MAX);
+	assert_int_equal(list.items[0].macs[0].b[5], 30);
+	assert_int_equal(list.items[0].macs[1].b[5], 29);
+	mesh_free(m);
+}
+
+static void test_own_path(void **state)
+{
+	const struct ip front = ip_of("198.51.100.9"), back = ip_of("203.0.113.9"),
+			v6 = ip_of("2001:db8::1");
+	struct mesh *m = mesh_new(2, 2, 4);
+	const struct strs any = {0};
+
+	(void)state;
+	publish_link(m, 0, 0, LINK_UP);
+	publish_link(m, 0, 1, 0);
+	publish_subnet(m, 0, "eth0 203.0.113.0/24", &back);
+	publish_subnet(m, 0, "eth1 198.51.100.0/24", &front);
+	set_status(m, 0, FAULT_LINK, FLAG_FLOW_FORWARDING);
+	struct member_list list = members_at(m, m->now);
+
+	assert_int_equal(list.down_links.n, 1);
+	assert_string_equal(list.down_links.items[0], "eth1");
+	assert_true(member_list_lacks_path(&list, &front, &any));
+	assert_false(member_list_lacks_path(&list, &back, &any));
+
+	set_status(m, 0, FAULT_POD_NETWORK_V6 | FAULT_API, FLAG_FLOW_FORWARDING);
+	list = members_at(m, m->now);
+	assert_true(member_list_lacks_path(&list, &v6, &any));
+	assert_false(member_list_lacks_path(&list, &back, &any));
 	mesh_free(m);
 }
 
@@ -241,6 +285,7 @@ int main(void)
 		cmocka_unit_test(test_node_without_pod_network),
 		cmocka_unit_test(test_rebooted_node),
 		cmocka_unit_test(test_macs),
+		cmocka_unit_test(test_own_path),
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_complete),
 	};

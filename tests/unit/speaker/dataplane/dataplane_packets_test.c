@@ -233,32 +233,136 @@ static void test_new_owner(void **state)
 	if (strcmp(output, "ACK client:1000 > vip:80 urgent 0xc000 via peer2") != 0)
 		assert_string_equal(output, "ACK client:1000 > vip:80 urgent 0x8000 via peer2");
 
-	EXPECT(FLOODED(1001), ACK, CLIENT, 1001, VIP, 80);
-	shell(ipv6 ? "nft flush set ip6 metallb-flows awaiting-reply"
-		   : "nft flush set ip metallb-flows awaiting-reply");
-	EXPECT("RST vip:80 > client:1001 via router", ACK, CLIENT, 1001, VIP, 80);
-
 	expire_lease(NULL);
 	EXPECT("ACK client:1002 > vip:80 via router", ACK, CLIENT, 1002, VIP, 80);
+}
+
+/* Lets the elements of a dynamic set expire. */
+static void expire(const char *set)
+{
+	_cleanup_free_ char *command =
+		xasprintf("nft flush set %s metallb-flows %s", ipv6 ? "ip6" : "ip", set);
+
+	shell(command);
+}
+
+static void update_flows(void)
+{
+	assert_true(reconciler_apply(&table, flows_build(&f.view), 2) >= 0);
+}
+
+/* Sends a denial from each peer. If the test stalls in between, the first expires and is sent
+ * again. */
+static void expect_denied(const char *output, uint16_t port)
+{
+	EXPECT("", ACK, CLIENT, port, VIP, 80, PEER1, 0x8000);
+	const char *found = wire_send((struct packet){ACK, CLIENT, port, VIP, 80, PEER2, 0x8000});
+
+	if (*output && !*found)
+		found = wire_send((struct packet){ACK, CLIENT, port, VIP, 80, PEER1, 0x8000});
+	assert_string_equal(found, output);
+}
+
+static void test_unclaimed_segment_goes_to_kube_proxy(void **state)
+{
+	(void)state;
+	install_proxy();
+	install_flows();
+	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+	EXPECT("", ACK, CLIENT, 1000, VIP, 80, PEER1, 0x8000); /* Each peer counts once. */
+	expect_denied("ACK client:1000 > pod2:80 via router", 1000);
+	expect_denied("", 1001); /* This node has not asked. */
+
+	/* A peer is silent, and the client's next segment comes soon or minutes later. */
+	EXPECT(FLOODED(1002), ACK, CLIENT, 1002, VIP, 80);
+	EXPECT(FLOODED(1003), ACK, CLIENT, 1003, VIP, 80);
+	expire("awaiting-reply");
+	EXPECT("ACK client:1002 > pod2:80 via router", ACK, CLIENT, 1002, VIP, 80);
+	expire("flooded");
+	EXPECT("ACK client:1003 > pod2:80 via router", ACK, CLIENT, 1003, VIP, 80);
+
+	f.view.n_peers = 0;
+	update_flows();
+	EXPECT("ACK client:1004 > pod2:80 via router", ACK, CLIENT, 1004, VIP, 80);
+}
+
+static void test_paused_peer(void **state)
+{
+	(void)state;
+	f.view.peer_paused = true;
+	install_flows();
+	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+	expect_denied("", 1000);
+	expire("awaiting-reply");
+	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+
+	/* The end of the grace restarts no timer. */
+	expire("awaiting-reply");
+	f.view.peer_paused = false;
+	update_flows();
+	EXPECT("ACK client:1000 > vip:80 via router", ACK, CLIENT, 1000, VIP, 80);
+}
+
+#define CLAIM                  "ACK client:1000 > vip:80 urgent 0x4005 via peer2; "
+#define TO_POD                 "ACK client:1000 > pod2:80 urgent 0x5 via router"
+#define EXPECT_QUERIED(output) EXPECT(output, ACK, CLIENT, 1000, VIP, 80, PEER2, 0xc005)
+
+static void track_connection(void)
+{
+	install_proxy();
+	install_flows();
+	EXPECT("SYN client:1000 > pod2:80 via router", SYN, CLIENT, 1000, VIP, 80);
+	EXPECT("SYN-ACK vip:80 > client:1000 via router", SYN_ACK, POD2, 80, CLIENT, 1000);
+	EXPECT("ACK client:1000 > pod2:80 via router", ACK, CLIENT, 1000, VIP, 80);
 }
 
 static void test_tracking_node(void **state)
 {
 	(void)state;
-	install_flows();
-	EXPECT("SYN client:1000 > vip:80 via router", SYN, CLIENT, 1000, VIP, 80);
-	EXPECT("SYN-ACK vip:80 > client:1000 via router", SYN_ACK, VIP, 80, CLIENT, 1000);
-	EXPECT("ACK client:1000 > vip:80 via router", ACK, CLIENT, 1000, VIP, 80);
+	track_connection();
+	EXPECT_QUERIED(CLAIM TO_POD);
+	EXPECT("ACK client:1000 > pod2:80 via router", ACK, CLIENT, 1000, VIP, 80, PEER2, 0x8000);
+	/* A segment of the pod is no query, even if it looks like one. */
+	EXPECT("ACK vip:80 > client:1000 urgent 0xc000 via router", ACK, POD2, 80, CLIENT, 1000,
+	       PEER2, 0xc000);
 
-	EXPECT("ACK client:1000 > vip:80 urgent 0x4005 via peer2; "
-	       "ACK client:1000 > vip:80 urgent 0x5 via router",
-	       ACK, CLIENT, 1000, VIP, 80, PEER2, 0xc005);
-	EXPECT("ACK client:1000 > vip:80 via router", ACK, CLIENT, 1000, VIP, 80, PEER2, 0x8000);
-	/* A copy of an unknown connection is not copied again. */
-	EXPECT("", ACK, CLIENT, 1001, VIP, 80, PEER2, 0xc000);
+	/* A query about an unknown connection gets one denial, and no other copy gets a reply. */
+	EXPECT("ACK client:1001 > vip:80 urgent 0x8000 via peer2", ACK, CLIENT, 1001, VIP, 80,
+	       PEER2, 0xc000);
+	EXPECT("", RST, CLIENT, 1001, VIP, 80, PEER2, 0xc000);
 	EXPECT("", ACK, CLIENT, 1001, VIP, 80, PEER2, 0x8000);
+	EXPECT("", ACK, CLIENT, 1001, VIP, 80, PEER2, 0x4000);
 	expect_counter(FLOW_ACCEPTED, 2);
-	expect_counter(FLOW_UNKNOWN, 2);
+	expect_counter(FLOW_UNKNOWN, 3);
+}
+
+static void test_no_claim_without_a_path(void **state)
+{
+	static const char *const hooks[] = {"prerouting", "forward"}, *const links[] = {"eth1",
+											"eth0"};
+
+	(void)state;
+	track_connection();
+	for (size_t i = 0; i < ARRAY_SIZE(hooks); i++) {
+		_cleanup_free_ char *command = xasprintf(
+			"nft 'add table inet firewall; add chain inet firewall c { type filter "
+			"hook %s priority 10; }; add rule inet firewall c tcp sport 1000 drop'",
+			hooks[i]);
+
+		shell(command);
+		EXPECT_QUERIED("");
+		shell("nft delete table inet firewall");
+	}
+	f.view.down_links = (struct strs){links, 1};
+	update_flows();
+	EXPECT_QUERIED(CLAIM TO_POD);
+	f.view.down_links.n = 2; /* The route to the client uses eth0. */
+	update_flows();
+	EXPECT_QUERIED(TO_POD);
+	f.view.down_links.n = 0;
+	f.vips[0].undeliverable = true;
+	update_flows();
+	EXPECT_QUERIED(TO_POD);
 }
 
 static void test_path_mtu_errors(void **state)
@@ -286,16 +390,20 @@ static void test_path_mtu_errors(void **state)
 	expire_lease(NULL);
 }
 
-/* A mark from a sender that is not a peer is an ordinary urgent pointer. */
-static void test_forged_mark(void **state)
+/* The sender may be a peer whose MAC address is not published. */
+static void test_mark_from_unknown_sender(void **state)
 {
 	(void)state;
-	install_flows();
-	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
-	EXPECT("ACK client:1000 > vip:80 urgent 0xffff via peer1; "
-	       "ACK client:1000 > vip:80 urgent 0xffff via peer2",
-	       ACK, CLIENT, 1000, VIP, 80, ROUTER, 0x4000);
-	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+	track_connection();
+	for (unsigned mark = 0x4000; mark <= 0xc000; mark += 0x4000) {
+		EXPECT("", ACK, CLIENT, 1001, VIP, 80, ROUTER, (uint16_t)mark);
+		EXPECT("", RST, CLIENT, 1001, VIP, 80, ROUTER, (uint16_t)mark);
+	}
+	/* In a SYN or a local connection, those bits are an ordinary urgent pointer. */
+	EXPECT("SYN client:1002 > pod2:80 urgent 0xc000 via router", SYN, CLIENT, 1002, VIP, 80,
+	       ROUTER, 0xc000);
+	EXPECT("ACK client:1000 > pod2:80 urgent 0xc000 via router", ACK, CLIENT, 1000, VIP, 80,
+	       ROUTER, 0xc000);
 }
 
 #define RANGES(v4, v6) PORTS(80) ",'loadBalancerSourceRanges':['" v4 "','" v6 "']"
@@ -444,7 +552,11 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_new_owner, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_tracking_node, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_path_mtu_errors, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_forged_mark, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_unclaimed_segment_goes_to_kube_proxy, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_paused_peer, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_no_claim_without_a_path, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_mark_from_unknown_sender, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_flow_source_ranges, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_flow_without_source_ranges, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_tunnel_port_is_not_forwarded, setup, teardown),

@@ -190,8 +190,8 @@ static void test_reply_timeout(void **state)
 
 	(void)state;
 	expect_text(flows_build(&v), true,
-		    "timeout_ms 8600 }, add @awaiting-reply { ip saddr . sport . ip daddr . dport "
-		    "timeout_ms 3000 }");
+		    "timeout_ms 3000 }, add @flooded { ip saddr . sport . ip daddr . dport "
+		    "timeout_ms 8600 }");
 }
 
 /* The listing also pins the buckets, on which speakers of different versions must agree. */

@@ -11,6 +11,7 @@
 #include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/pod_ips.h"
 #include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/net/links.h"
@@ -22,6 +23,11 @@
 static struct arena *arena;
 static struct cache *cache;
 static struct links *links;
+static struct table pod_ips;
+static size_t skipped;
+
+#define SOURCES(...)                                                                               \
+	(&(struct view_sources){&(struct member_list){__VA_ARGS__}, cache, links, &pod_ips})
 
 /* Adds an object to the cache. Frees `text`, which is JSON and may use single quotes. */
 static void put(enum api_kind kind, char *text)
@@ -82,6 +88,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
+	table_fini(&pod_ips);
 	links_free(links);
 	cache_free(cache);
 	arena_free(arena);
@@ -92,7 +99,8 @@ static struct dataplane_view view_of(struct member_info *members, size_t n)
 {
 	struct dataplane_view v = {"self"};
 
-	view_add_nodes(&v, &(struct member_list){members, n}, cache, links, arena);
+	pod_ips_update(&pod_ips, cache);
+	skipped = view_add_nodes(&v, SOURCES(members, n), arena);
 	return v;
 }
 
@@ -123,6 +131,29 @@ static void test_own_ips(void **state)
 	}
 	cache_remove(cache, API_NODE, "self");
 	assert_int_equal(view_of(NULL, 0).self4.family, IP_NONE);
+}
+
+/* A Node in table format lists one IP. */
+static void test_second_family_from_pod(void **state)
+{
+	struct member_info member = {"peer", false, true, &(struct mac){{2}}, 1};
+
+	(void)state;
+	put_node("peer", "10.0.0.2", "invalid");
+	assert_string_equal(text_of(&view_of(&member, 1).peers->v6), "-");
+	put(API_POD, xstrdup("{'metadata':{'namespace':'n','name':'p'},'spec':{'nodeName':'peer'},"
+			     "'status':{'podIPs':[{'ip':'10.0.0.2'},{'ip':'fd00::2'}]}}"));
+	assert_string_equal(text_of(&view_of(&member, 1).peers->v6), "fd00::2");
+
+	/* The IP stays while the pod is replaced, but not for a new Node of the same name. */
+	cache_remove(cache, API_POD, "n/p");
+	put(API_POD,
+	    xstrdup("{'metadata':{'namespace':'n','name':'q'},'spec':{'nodeName':'peer'}}"));
+	assert_string_equal(text_of(&view_of(&member, 1).peers->v6), "fd00::2");
+	cache_remove(cache, API_NODE, "peer");
+	assert_int_equal(view_of(&member, 1).n_peers, 0);
+	put_node("peer", "10.0.0.2", "invalid");
+	assert_string_equal(text_of(&view_of(&member, 1).peers->v6), "-");
 }
 
 static void test_next_hops(void **state)
@@ -211,6 +242,7 @@ static void test_limits(void **state)
 	struct dataplane_view v = view_of(members, ARRAY_SIZE(members));
 
 	assert_int_equal(v.n_peers, FLOW_PEERS_MAX);
+	assert_int_equal(skipped, 1);
 	assert_int_equal(v.peers[0].n_macs, FLOW_MACS_MAX);
 	assert_string_equal(text_of(&v.peers[FLOW_PEERS_MAX - 1].v4), "169.254.77.250");
 }
@@ -247,6 +279,8 @@ static void test_hash(void **state)
 		FIELD_TO(struct dataplane_view, peers, &other),
 		FIELD(struct dataplane_view, n_peers),
 		FIELD(struct dataplane_view, peer_paused),
+		FIELD_TO(struct dataplane_view, down_links, {names, 1}),
+		FIELD(struct dataplane_view, faults),
 		FIELD_IGNORED(struct dataplane_view, vips, "tracked by enum dataplane_input"),
 		FIELD_IGNORED(struct dataplane_view, n_vips, "tracked by enum dataplane_input"),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
@@ -305,6 +339,8 @@ static void test_request_has_all_fields(void **state)
 		FIELD_TO(struct dataplane_view, peers, &other_peer),
 		FIELD(struct dataplane_view, n_peers),
 		FIELD(struct dataplane_view, peer_paused),
+		FIELD_TO(struct dataplane_view, down_links, {names, 1}),
+		FIELD_IGNORED(struct dataplane_view, faults, "only for the hash"),
 		FIELD_TO(struct dataplane_view, vips, &other_vip),
 		FIELD(struct dataplane_view, n_vips),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
@@ -327,6 +363,7 @@ static void test_request_has_all_fields(void **state)
 		FIELD_TO(struct dataplane_vip, shares, shares + 1),
 		FIELD(struct dataplane_vip, n_shares),
 		FIELD(struct dataplane_vip, gateway),
+		FIELD(struct dataplane_vip, undeliverable),
 	};
 	uint64_t hash = request_hash(&v);
 
@@ -353,7 +390,7 @@ static struct dataplane_view view_of_decision(struct applied_decision *applied)
 
 	table_init(&decisions);
 	table_set(&decisions, "d/web", applied);
-	view_add_vips(&v, cache, &decisions, NULL, arena);
+	view_add_vips(&v, SOURCES(0), &decisions, NULL, arena);
 	return v;
 }
 
@@ -414,7 +451,7 @@ static void test_gateway_of_a_vip(void **state)
 	(void)state;
 	put_service("", "VIP");
 	table_set(&decisions, "d/web", &applied);
-	view_add_vips(&v, cache, &decisions, &config, arena);
+	view_add_vips(&v, SOURCES(0), &decisions, &config, arena);
 	assert_int_equal(v.n_vips, 3);
 	assert_true(ip_eq(&v.vips[0].gateway, &selected[2].ip));
 	assert_true(ip_eq(&v.vips[1].gateway, &selected[0].ip));
@@ -472,6 +509,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_own_ips, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_next_hops, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_second_family_from_pod, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_no_tunnel_for_disabled_ipv6, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_dead_nodes_and_peers, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_limits, setup, teardown),

@@ -129,8 +129,8 @@ static const char *list_meta(struct listing *l, const struct nlattr *const *a)
 static const char *list_ct(struct listing *l, const struct nlattr *const *a)
 {
 	static const struct value keys[] = {
-		[NFT_CT_STATE] = {"state", 4, true},
-		[NFT_CT_DST_IP] = {"ip daddr", 4},
+		[NFT_CT_STATE] = {"state", 4, true},  [NFT_CT_DIRECTION] = {"direction", 1},
+		[NFT_CT_PROTO_DST] = {"dport", 2},    [NFT_CT_DST_IP] = {"ip daddr", 4},
 		[NFT_CT_DST_IP6] = {"ip6 daddr", 16},
 	};
 	const char *direction = number(a[NFTA_CT_DIRECTION]) ? "reply " : "original ";
@@ -146,9 +146,13 @@ static const char *list_ct(struct listing *l, const struct nlattr *const *a)
 
 static const char *list_fib(struct listing *l, const struct nlattr *const *a)
 {
-	assert(number(a[NFTA_FIB_FLAGS]) == NFTA_FIB_F_DADDR &&
-	       number(a[NFTA_FIB_RESULT]) == NFT_FIB_RESULT_ADDRTYPE);
-	store(l, a[NFTA_FIB_DREG], (struct value){"fib daddr type", 4, true});
+	bool type = number(a[NFTA_FIB_RESULT]) == NFT_FIB_RESULT_ADDRTYPE;
+
+	assert(type || number(a[NFTA_FIB_RESULT]) == NFT_FIB_RESULT_OIFNAME);
+	assert(number(a[NFTA_FIB_FLAGS]) == (type ? NFTA_FIB_F_DADDR : NFTA_FIB_F_SADDR));
+	store(l, a[NFTA_FIB_DREG],
+	      type ? (struct value){"fib daddr type", 4, true}
+		   : (struct value){"fib saddr oifname", 16});
 	return NULL;
 }
 

@@ -133,7 +133,7 @@ static const struct {
 } types[64] = {
 	[2] = {"nf_proto", 1},      [4] = {"integer", 0},    [7] = {"ipv4_addr", 4},
 	[8] = {"ipv6_addr", 16},    [9] = {"ether_addr", 6}, [12] = {"inet_proto", 1},
-	[13] = {"inet_service", 2}, [19] = {"mark", 4},
+	[13] = {"inet_service", 2}, [19] = {"mark", 4},      [41] = {"ifname", 16},
 };
 
 static inline const char *type_name(struct listing *l, uint32_t type)
