@@ -193,14 +193,10 @@ static void poll_schedule(struct features *f)
 
 void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now)
 {
-	bool full = f->mode == DATAPLANE_FULL;
-
-	f->unavailable = status->proxy_problem;
-	if (status->base)
-		f->unavailable =
-			features_error_text(status->base, full ? FEATURE_VIPS : FEATURE_BYPASS,
-					    status->missing_expressions);
-	if (status->ipvs && !full)
+	f->unavailable = status->base ? features_error_text(status->base, FEATURE_VIPS,
+							    status->missing_expressions)
+				      : status->proxy_problem;
+	if (status->ipvs && f->mode != DATAPLANE_FULL)
 		f->unavailable = "kube-proxy runs in IPVS mode, where bypassed connections would "
 				 "evade a firewall's INPUT rules";
 	f->flows_tested = status->flows != -EINPROGRESS;

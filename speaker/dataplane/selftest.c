@@ -38,7 +38,6 @@ struct probe {
 
 struct selftest {
 	struct nfnetlink *netlink;
-	enum selftest_scope scope;
 	struct probe probes[PROBES];
 	bool running; /* the table is loaded */
 	usec_t deadline;
@@ -58,16 +57,15 @@ static int dry_run(struct nfnetlink *netlink, struct ruleset *rules)
 	return nfnetlink_send(netlink, &batch);
 }
 
-static int check_base(struct nfnetlink *netlink, enum selftest_scope scope)
+static int check_base(struct nfnetlink *netlink)
 {
 	static const struct service service;
 	static const struct dataplane_vip vip = {.ip = {IP_V4, {192, 0, 2, 1}},
 						 .service = &service};
-	int r = dry_run(netlink, bypass_sample());
+	int r = dry_run(netlink, vips_build(&(struct dataplane_view){.vips = &vip, .n_vips = 1}));
 
-	if (r == 0 && scope >= SELFTEST_VIPS)
-		r = dry_run(netlink,
-			    vips_build(&(struct dataplane_view){.vips = &vip, .n_vips = 1}));
+	if (r == 0)
+		r = dry_run(netlink, bypass_sample());
 	return r < 0 ? r : nfnetlink_check_conntrack(netlink);
 }
 
@@ -233,7 +231,7 @@ struct selftest_result selftest_poll(struct selftest *t, usec_t now)
 	if (!t->running && now >= t->deadline) {
 		t->deadline = now + TIMEOUT;
 		if (t->result.base < 0)
-			t->result.base = check_base(t->netlink, t->scope);
+			t->result.base = check_base(t->netlink);
 		int r = t->result.base == 0 && t->result.flows < 0 ? run_start(t) : 0;
 
 		if (r < 0)
@@ -248,15 +246,14 @@ struct selftest_result selftest_poll(struct selftest *t, usec_t now)
 	return t->result;
 }
 
-struct selftest *selftest_new(struct nfnetlink *netlink, enum selftest_scope scope, usec_t now)
+struct selftest *selftest_new(struct nfnetlink *netlink, bool flows, usec_t now)
 {
 	struct selftest *t = xmalloc(sizeof(*t));
 
 	*t = (struct selftest){
 		.netlink = netlink,
-		.scope = scope,
 		.probes = {{.fd = -1}, {.fd = -1}},
-		.result = {-EINPROGRESS, scope == SELFTEST_FLOWS ? -EINPROGRESS : 0},
+		.result = {-EINPROGRESS, flows ? -EINPROGRESS : 0},
 	};
 	selftest_poll(t, now);
 	return t;

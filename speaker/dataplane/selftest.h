@@ -29,11 +29,8 @@ struct selftest_result {
 	int flows; /* -ENOMSG: no marked copy arrived */
 };
 
-/* Each scope includes the previous ones. */
-enum selftest_scope { SELFTEST_BYPASS, SELFTEST_VIPS, SELFTEST_FLOWS };
-
-/* Starts the test, which borrows `netlink`. */
-struct selftest *selftest_new(struct nfnetlink *netlink, enum selftest_scope scope, usec_t now);
+/* Starts the test, which borrows `netlink`. If `flows` is set, flow forwarding is tested too. */
+struct selftest *selftest_new(struct nfnetlink *netlink, bool flows, usec_t now);
 
 /* Closes the sockets and deletes the table. Returns NULL. */
 struct selftest *selftest_free(struct selftest *t);

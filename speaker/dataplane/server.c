@@ -145,11 +145,9 @@ static void check_bypassed_vips(struct server *s)
 static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 {
 	struct dataplane_status *status = &s->status;
-	enum selftest_scope scope = test_flows ? SELFTEST_FLOWS : SELFTEST_VIPS;
 
 	if (!s->selftest)
-		s->selftest =
-			selftest_new(&s->netlink, s->bypass_only ? SELFTEST_BYPASS : scope, now);
+		s->selftest = selftest_new(&s->netlink, test_flows && !s->bypass_only, now);
 	struct selftest_result test = selftest_poll(s->selftest, now);
 	const char *problem = proxy_check(&s->netlink);
 

@@ -360,8 +360,8 @@ static void test_default_bypass(void **state)
 		{{.translates = true}, "DefaultBypass: an eBPF proxy"},
 		{{.proxy_replaced = true}, "DefaultBypass: Cilium's eBPF proxy"},
 		{{.base = -EPERM}, "DefaultBypass: the speaker lacks the capability NET_ADMIN"},
-		/* Only the other tables need "redir", which has bit 5. */
-		{{.base = -ENOENT, .missing_expressions = 3 << 5}, "CONFIG_NFT_NUMGEN"},
+		{{.base = -EOPNOTSUPP}, "DefaultBypass: the kernel is older than Linux 5.9"},
+		{{.base = -ENOENT}, "DefaultBypass: the kernel lacks an nftables module"},
 	};
 	struct features f;
 

@@ -265,7 +265,7 @@ static void test_selftest_passes(void **state)
 	add_firewall(-349, "meta l4proto tcp");
 	assert_int_equal(nfnetlink_check_conntrack(&netlink), 0);
 	int fd = lowest_free_fd();
-	struct selftest *t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+	struct selftest *t = selftest_new(&netlink, true, S);
 
 	expect_pass(t, S);
 	assert_int_equal(lowest_free_fd(), fd);
@@ -279,7 +279,7 @@ static void test_selftest_without_ipv6(void **state)
 {
 	(void)state;
 	shell("echo 1 >/proc/sys/net/ipv6/conf/lo/disable_ipv6");
-	struct selftest *t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+	struct selftest *t = selftest_new(&netlink, true, S);
 
 	expect_pass(t, S);
 	selftest_free(t);
@@ -289,11 +289,11 @@ static void test_selftest_without_loopback(void **state)
 {
 	(void)state;
 	shell("ip address flush lo");
-	struct selftest *t = selftest_new(&netlink, SELFTEST_VIPS, S);
+	struct selftest *t = selftest_new(&netlink, false, S);
 
 	expect_pass(t, S);
 	selftest_free(t);
-	t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+	t = selftest_new(&netlink, true, S);
 	assert_int_equal(selftest_poll(t, S).flows, -EADDRNOTAVAIL);
 	selftest_free(t);
 }
@@ -306,7 +306,7 @@ static void test_selftest_loses_copies(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
 		add_firewall(-351, rules[i]);
-		struct selftest *t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+		struct selftest *t = selftest_new(&netlink, true, S);
 
 		assert_int_equal(selftest_poll(t, 6 * S - 1).flows, -EINPROGRESS);
 		assert_int_equal(selftest_poll(t, 6 * S).flows, -ENOMSG);
@@ -324,7 +324,7 @@ static void test_selftest_loses_marks(void **state)
 {
 	(void)state;
 	add_firewall(-351, "tcp urgptr set 0 tcp dport 0");
-	struct selftest *t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+	struct selftest *t = selftest_new(&netlink, true, S);
 
 	expect_output("nft list ruleset", true, "limit rate over 10/second burst 10 packets");
 	assert_int_equal(selftest_poll(t, 6 * S).flows, -ENOMSG);
@@ -337,7 +337,7 @@ static void test_selftest_without_privileges(void **state)
 {
 	(void)state;
 	set_net_admin(false);
-	struct selftest *t = selftest_new(&netlink, SELFTEST_FLOWS, S);
+	struct selftest *t = selftest_new(&netlink, true, S);
 
 	assert_int_equal(nfnetlink_check_conntrack(&netlink), -EPERM);
 	set_net_admin(true);
