@@ -9,6 +9,7 @@ import contextlib
 import errno
 import json
 import os
+import re
 import socket
 import struct
 import subprocess
@@ -150,7 +151,8 @@ def test_urgent_data(lab, keep_connections, spread):
             connections.append((sock, reader))
         if not spread:
             stack.callback(set_label, lab, move(lab, address), None)
-        for size in (10, 20000, 40000):
+        # After a move, an urgent pointer of over 16 KiB looks like a mark, and its segment is dropped.
+        for size in (10, 20000, 40000) if spread else (10, 16000):
             for sock, reader in connections:
                 sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 17)  # each partial send would add an urgent byte
                 sock.sendall(bytes(size) + b"!", socket.MSG_OOB)
@@ -200,6 +202,43 @@ class Senders(traffic.Worker):
             except OSError as error:
                 outcome = type(error).__name__
             self.outcomes.append((time.monotonic() - self.start_time, outcome))
+
+
+@pytest.mark.full
+def test_lost_conntrack_entries_are_picked_up(lab, keep_connections):
+    """Under policy Local with one pod, kube-proxy recreates the same translation, as it does without the feature."""
+    lab.pool()
+    lab.l2()
+    lab.backend("web", replicas=1)
+    lab.service("web", externalTrafficPolicy="Local")
+    (address,) = lab.wait_addresses("web")
+    wait_vip_in_rules(lab, address)
+    lab.wait_served(address)
+    with contextlib.ExitStack() as stack:
+        sock = stack.enter_context(lab.cluster.client().ns.call(lambda: socket.create_connection((address, 80), 30)))
+        reader = stack.enter_context(sock.makefile("rb"))
+        sock.sendall(b"GET /echo HTTP/1.1\r\n\r\n")
+        reader.readline()
+        wait_owner(lab, address).ns.run(["conntrack", "-D", "-d", address])
+        sock.sendall(b"again\n")
+        assert reader.readline() == b"again\n"
+
+
+@pytest.mark.full
+def test_nodes_are_watched_in_table_format(lab, keep_connections):
+    """A speaker does not receive the large parts of a Node's status."""
+    node, other, _ = lab.cluster.nodes
+
+    def received():
+        sockets = node.ns.run(["ss", "-HtinpO"]).stdout.splitlines()
+        return sum(int(size) for line in sockets if '"speaker"' in line for size in re.findall(r"bytes_received:(\d+)", line))
+
+    path, before = f"/api/v1/nodes/{other.name}/status", received()
+    for images in [{"names": [os.urandom(200).hex()]} for _ in range(500)], None:
+        lab.api.request("PATCH", path, {"status": {"images": images}}, content_type="application/merge-patch+json")
+    lab.wait(lambda: received() > before, 10, "the Node updates")
+    time.sleep(1)
+    assert received() - before < 50000
 
 
 def test_unknown_flows_are_reset(lab, addresses):
@@ -330,7 +369,7 @@ def queried_clients(lab):
 
 def test_forged_marks_cause_no_loops(lab, addresses):
     """Flow forwarding marks packets in the TCP urgent pointer. Packets with a forged mark, sent from a pod, a client or
-    a spoofed node MAC address, are copied to other nodes at most once.
+    a spoofed node MAC address, are never flooded.
     """
     address = next(found for found in addresses if ":" not in found)
     client, node = lab.cluster.client(), wait_owner(lab, address)
@@ -347,8 +386,8 @@ def test_forged_marks_cause_no_loops(lab, addresses):
     time.sleep(1)
     seen = {name: total - before[name] for name, total in totals(lab).items()}
     print(f"60 marked packets from a client and 60 from a pod: {seen}")
-    assert 60 <= seen["flooded"] <= 120, "expected the same handling as for unmarked packets of unknown flows"
-    assert seen["unknown"] <= 2 * seen["flooded"] and seen["accepted"] == seen["forwarded"] == 0
+    assert seen.pop("unknown") >= 60 and seen["accepted"] == seen["forwarded"] == 0
+    assert not queried_clients(lab) & {f"10.99.0.{port}" for port in range(60)}, "marked packets caused queries"
 
     before = totals(lab)
     mac = bytes.fromhex(others[0].mac.replace(":", ""))

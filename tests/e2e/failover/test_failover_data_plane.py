@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Failover with the data plane, as clients see it. See testbed.py."""
 
+import contextlib
 import os
 import random
 import re
+import socket
 import time
 
 import pytest
@@ -88,3 +90,35 @@ def test_pause_with_keep_connections(testbed, seconds):
     if seconds > 1:
         for path, load in running.items():
             assert any(request.ok and start + 1 < request.at < end - 0.5 for request in load.requests), f"{path.name} did not fail over"
+
+
+def test_dead_owner_with_keep_connections(testbed):
+    """The clients of a dead owner get a reset after the pause grace: an idle one for its first keepalive probe."""
+    set_data_plane(testbed.cluster, True, keep_connections=True)
+    wait_rules(testbed.cluster)
+    testbed.reset()
+    client, target = testbed.local.client, (testbed.local.vip, 80)
+    with client.ns.call(lambda: socket.create_connection(target, 30)) as idle, contextlib.ExitStack() as outage_ends:
+        with traffic.Streams(client, [target], 10, timeout=30, interval=0.5) as active:
+            outage_ends.enter_context(cases.power_loss(testbed, testbed.owner))
+            testbed.wait(lambda: len(active.broken) == 10, "the end of all active connections", 40)
+        assert not [why for _, why in active.broken.values() if why.startswith("no reply")]
+        for option, value in (socket.TCP_KEEPCNT, 1), (socket.TCP_KEEPINTVL, 10), (socket.TCP_KEEPIDLE, 1):
+            idle.setsockopt(socket.IPPROTO_TCP, option, value)
+        idle.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        with pytest.raises(ConnectionResetError):
+            idle.recv(1)
+    testbed.wait_healthy()
+
+
+def test_failed_link_with_keep_connections(testbed):
+    """The previous owner tracks the connections but cannot reach their clients, so it must not claim them."""
+    set_data_plane(testbed.cluster, True, keep_connections=True)
+    wait_rules(testbed.cluster)
+    testbed.reset()
+    with connections(testbed.layer2) as streams:
+        with cases.carrier_loss(testbed, testbed.owner):
+            for item in streams.values():
+                item.verify()
+    assert not [why for item in streams.values() for _, why in item.broken.values() if why.startswith("no reply")]
+    testbed.wait_healthy()

@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""With default settings, the speakers run only the bypass. node1 owns the VIPs, and node3 fails."""
+
+import contextlib
+import subprocess
+import time
+
+import pytest
+
+from tests.cluster import Cluster, traffic
+from tests.cluster.images import plugin_path
+from tests.e2e.data_plane.dataplane import backends, bypasses, pings
+from tests.e2e.data_plane.spread import UdpFlows, pod_nodes
+from tests.e2e.install.metallb_resource import conditions
+from tests.e2e.lab import SYSTEM, Lab, install
+
+TIMEOUT = 60
+
+
+@pytest.fixture(name="lab", scope="module")
+def _lab():
+    with Cluster(nodes=3, faults=False) as cluster:
+        install(cluster)
+        lab = Lab(cluster)
+        lab.pool()
+        lab.l2(nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": cluster.nodes[0].name}}])
+        lab.backend("web", replicas=3, anti_affinity=True)
+        ports = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
+        lab.service("web", ports=ports, ipFamilyPolicy="RequireDualStack")
+        lab.vips, lab.pods = lab.wait_addresses("web", 2), pod_nodes(lab)
+        for vip in lab.vips:
+            lab.wait_served(vip, TIMEOUT)
+            lab.wait(lambda vip=vip: backends(cluster.client(), vip) == set(lab.pods), TIMEOUT, "replies from all pods")
+        yield lab
+
+
+def wait_no_rules(lab):
+    lab.wait(lambda: not any("metallb" in node.ns.run(["nft", "list", "tables"]).stdout for node in lab.cluster.nodes), TIMEOUT, "no rules")
+
+
+def test_healthy_cluster_has_no_rules(lab):
+    wait_no_rules(lab)
+    assert not pings(lab.cluster.client(), lab.vips[0])
+
+
+def test_short_pause_moves_no_udp_flow(lab):
+    owner, _, paused = lab.cluster.nodes
+    with contextlib.closing(UdpFlows(lab.cluster.client(), lab.vips[0], 40)) as flows:
+        before = flows.pods()
+        assert paused.name in {lab.pods[pod] for pod in before}
+        paused.isolate()
+        try:
+            lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
+            time.sleep(0.5)
+        finally:
+            paused.rejoin()
+        wait_no_rules(lab)
+        assert flows.pods() == before
+
+
+def test_unavailability_is_no_fault(lab):
+    node = lab.cluster.nodes[1]
+
+    def reported():
+        states = lab.api.request("GET", f"/apis/metallb.io/v1beta1/namespaces/{SYSTEM}/configurationstates")["items"]
+        return [item["feature"] for state in states for item in state.get("status", {}).get("unavailableFeatures", [])]
+
+    node.ns.ip("link add bpfin.cali type bridge")
+    try:
+        lab.wait(lambda: reported() == ["DefaultBypass"], TIMEOUT, "the report")
+        for command in "status", "doctor":
+            argv = [plugin_path(), command, "--kubeconfig", lab.cluster.kubeconfig]
+            lab.wait(lambda argv=argv: subprocess.run(argv, capture_output=True, check=False).returncode == 0, TIMEOUT, f"a passing {command}")
+        assert not [name for name in conditions(lab.cluster) if name.endswith("Unavailable")]
+        lines = [line for _, line in lab.log_lines("speaker-") if "bypass" in str(line).lower()]
+        assert lines and {line["level"] for line in lines} == {"info"}
+    finally:
+        node.ns.ip("link delete bpfin.cali")
+    lab.wait(lambda: not reported(), TIMEOUT, "the end of the report")
+
+
+def test_dead_node_costs_no_request(lab):
+    """This test must run last, because the node stays off."""
+    owner, _, victim = lab.cluster.nodes
+    victim.isolate()
+    with traffic.Load(lab.cluster.client(), [(vip, 80) for vip in lab.vips], rate=20, timeout=20) as load:
+        victim.kill()
+        lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
+        time.sleep(2)
+    assert len(load.requests) > 20 and not load.failed()
+    assert {line.split()[-1] for line in owner.ns.run(["nft", "list", "tables"]).stdout.splitlines() if "metallb" in line} == {"metallb-bypass"}
