@@ -7,6 +7,9 @@ import statistics
 Row = collections.namedtuple("Row", "scenario unit in_readme title")
 
 ROWS = {
+    "power_failed": Row("power", "", True, "Failed requests after a node loses power, of about 700"),
+    "power_slow": Row("power", "", False, "Successful requests that took over 1 s after that power loss"),
+    "power_total": Row("power", "", False, "All requests after that power loss"),
     "failover": Row("failover", "s", True, "Layer 2 failover after a link failure"),
     "allocation": Row("allocation", "s", True, "Time to assign IPs to 1,000 Services"),
     "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods to assign those IPs"),

@@ -5,6 +5,7 @@ Both systems get the same objects at the same pace. Memory is the RSS in MiB, su
 """
 
 import collections
+import itertools
 import socket
 import statistics
 import struct
@@ -25,6 +26,34 @@ FULL = Size(services=1000, pace=20, other_services=3000, settle_s=30, idle_s=120
 
 GOSSIP_PORTS = {7946, 7947}
 ETH_P_IP, ETH_P_HEARTBEAT = 0x0800, 0x88B5
+
+
+def power(system, size):
+    """What a client sees when the VIP's owner loses power, with policy Cluster and a pod on each node.
+
+    The client sends ten requests per second with a timeout of 5 s. It continues after Kubernetes has marked the node's pod not ready, for long
+    enough to include the removal of the bypass. It never reuses a source port, which conntrack could still translate to the dead pod.
+    """
+    with site(system, 3) as lab:
+        lab.install()
+        lab.configure_layer2()
+        lab.backend("web", 3, anti_affinity=True)
+        lab.service("web", externalTrafficPolicy="Cluster")
+        (vip,) = lab.wait_addresses("web")
+        lab.wait_forwarded(vip)
+        time.sleep(size.settle_s / 3)
+        owner = lab.wait_single_owner(vip)
+        with traffic.Load(lab.cluster.client(), [(vip, 80)], 10, 5, source_ports=itertools.count(10000)) as load:
+            lab.wait(lambda: len({request.backend for request in load.requests if request.ok}) == 3, 30, "a response from each pod")
+            assert not load.failed(), "requests failed before the power loss"
+            before = len(load.requests)  # A request that is still open counts as one after the power loss.
+            owner.kill()
+            lab.cluster.wait_for(lambda: sum(map(pod_ready, lab.cluster.pods(lab.namespace, app="web"))) == 2, 120, "an unready pod", interval=1)
+            time.sleep(size.settle_s * 2 / 3)
+        requests = load.requests[before:]
+        assert max(requests, key=lambda request: request.at).ok, "the Service did not recover"
+        return {"power_failed": sum(not request.ok for request in requests), "power_total": len(requests),
+                "power_slow": sum(request.ok and request.seconds >= 1 for request in requests)}
 
 
 def failover(system, size):
@@ -187,4 +216,4 @@ def rollout(system, size):
     return results
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (failover, allocation, burst, crowd, idle, rollout)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (power, failover, allocation, burst, crowd, idle, rollout)}

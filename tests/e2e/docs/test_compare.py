@@ -14,7 +14,7 @@ from tests.cluster.images import PROJECT
 from tests.support.upstream import Upstream
 
 SMALL = Size(services=20, pace=20, other_services=20, settle_s=3, idle_s=5)
-MAY_BE_ZERO = {key for key, row in report.ROWS.items() if row.scenario == "rollout"}
+MAY_BE_ZERO = {key for key, row in report.ROWS.items() if row.scenario == "rollout"} | {"power_failed", "power_slow"}
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
@@ -23,6 +23,7 @@ def test_scenario_measures_its_rows(name):
     assert values.keys() == {key for key, row in report.ROWS.items() if row.scenario == name}
     assert all(value > 0 for key, value in values.items() if key not in MAY_BE_ZERO), values
     assert values.get("no_hook_downloads", 1) > 0, "a pod that exits at once must break downloads"
+    assert values.get("power_failed", 0) < 5, "the default bypass must avoid the dead node's pod"
 
 
 @pytest.fixture(name="directory")
