@@ -2,9 +2,9 @@
 """Measures how long requests fail after each fault of tests/e2e/failover/cases.py, with a resolution of 0.1 s.
 
 The layer 2 value is the longest outage of several VIPs: IPv4 and IPv6 on two networks, and both traffic policies. The BGP
-router uses BFD. The first rows are power-offs on the kubeadm cluster, with the data plane, with markPodsNotReady and with
-neither: the failed requests within 70 s, the start of the last failed request, and the slowest successful request.
-The last rows need the data plane.
+router uses BFD. The first rows are power-offs on the kubeadm cluster, with the data plane, and with
+dataPlane.enabled: false both with and without markPodsNotReady. They give the failed requests within 70 s,
+the start of the last failed request, and the slowest successful request. The last rows need the data plane.
 """
 
 from tests.e2e.data_plane.dataplane import set_data_plane
