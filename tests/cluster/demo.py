@@ -29,7 +29,6 @@ MY_ASN = 64512
 ROUTED = "198.51.100.0/24"
 ROUTED_VIP = "198.51.100.10"
 NEW_IMAGE = "metallb-c:next"
-DATA_PLANE = '{"spec":{"dataPlane":{"enabled":true}}}'
 EXPOSE = ("expose", "deployment", "web", "--type=LoadBalancer", "--port=80", "--target-port=8080")
 
 
@@ -158,17 +157,17 @@ class Demo(Steps):
         self.upgrade()
         self.diagnose(self.power_off())
 
-    def wait_speakers(self, is_updated):
-        """Waits until every node has a Ready speaker whose container satisfies is_updated()."""
+    def wait_upgraded(self):
+        """Waits until every node has a Ready speaker with the new image."""
         def updated():
             pods = self.cluster.pods(SYSTEM, component="speaker")
-            return all(is_updated(pod["spec"]["containers"][0]) for pod in pods) and component_ready(
+            return all(pod["spec"]["containers"][0]["image"] == NEW_IMAGE for pod in pods) and component_ready(
                 self.cluster, "speaker", len(self.cluster.nodes))
 
         self.cluster.wait_for(updated, 180, "the updated speakers", interval=0.2)
 
     def install(self):
-        self.console.step("Install metallb-c with its optional data plane, and three web servers")
+        self.console.step("Install metallb-c with default settings, and three web servers")
         self.cluster.kubectl("apply", "-k", PROJECT / "config/default")
         self.console.command("kubectl apply -k config/default")
         web = workloads.deployment("web")
@@ -178,8 +177,6 @@ class Demo(Steps):
         self.cluster.api.create(web)
         self.cluster.wait_for(lambda: self.cluster.get("MetalLB", "metallb", SYSTEM), 60, "the MetalLB resource")
         wait_installed(self.cluster)
-        self.kubectl("-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
-        self.wait_speakers(lambda container: "--data-plane=true" in container["args"])
         workloads.wait_ready(self.cluster, "web", 3, timeout=60)
         wait_admission(self.cluster)
         self.console.done("The operator, a speaker on each node and the Deployment web are ready.")
@@ -257,7 +254,7 @@ class Demo(Steps):
         self.console.step("Upgrade under traffic (to the same build with another tag)")
         with self.requests() as loads, traffic.RouteMonitor(self.gateway, [ROUTED_VIP]) as routes:
             self.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"controller={NEW_IMAGE}")
-            self.wait_speakers(lambda container: container["image"] == NEW_IMAGE)
+            self.wait_upgraded()
             self.wait_sessions()
         if any(len(hops) < len(self.cluster.nodes) for hops in routes.seen[ROUTED_VIP]):
             raise StepFailed(f"the router removed a route to {ROUTED_VIP} during the upgrade")
@@ -282,7 +279,7 @@ class Demo(Steps):
                               f"and the router removes its route through {owner.name} after {rerouted - died:.2f} s.")
         if any(request.at > max(replied, rerouted) + 1 for load in loads for request in load.failed()):
             raise StepFailed("requests failed after the failover")
-        self.console.done("The data plane bypasses the dead node's pod, which Kubernetes lists as ready for about 50 s.")
+        self.console.done("The speakers bypass the dead node's pod, which Kubernetes lists as ready for about 50 s.")
         return owner
 
     def diagnose(self, dead):
