@@ -160,7 +160,8 @@ def test_canary_follows_the_other_pods():
     assert container(found, "canary")["resources"] == limits
 
 
-@pytest.mark.parametrize("proxy, flags", [("kube-proxy", {"--data-plane=true", "--keep-connections=true"}), ("ebpf", {"--mark-pods-not-ready=true"})])
+@pytest.mark.parametrize("proxy, flags", [("kube-proxy", {"--data-plane=true", "--keep-connections=true", "--mark-pods-not-ready=true"}),
+                                          ("ebpf", {"--mark-pods-not-ready=true"})])
 def test_production_values(proxy, flags):
     values = yaml.safe_load((CHART / f"production-{proxy}.yaml").read_text())
     found = render(values)
