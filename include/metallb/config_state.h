@@ -88,6 +88,7 @@ struct config_state *config_state_new(const struct config_state_spec *spec);
 struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
 /*
  * Sets the errors and the unavailable features. Both arrays are borrowed, and may be NULL or empty.
+ * Each item makes the result Invalid, except DATAPLANE_FEATURE_DEFAULT_BYPASS.
  * About 8 KiB of errors are written at most. `wall` is the wall-clock time. Returns true if
  * either changed, in which case the caller must pass the ConfigurationState's name to
  * writer_enqueue().

@@ -35,9 +35,10 @@ static void problem_free(void *value)
 static void *problem_decode(struct json_object *state, struct err *err)
 {
 	json_object *unavailable = json_at(state, "status", "unavailableFeatures");
+	const char *no_fault = dataplane_features[DATAPLANE_FEATURE_DEFAULT_BYPASS].name;
 
 	err->msg[0] = '\0';
-	if (json_length(unavailable) == 0)
+	if (json_length(unavailable) == (json_find(unavailable, "feature", no_fault) ? 1 : 0))
 		return NULL;
 	struct problem *p = xcalloc(1, sizeof(*p));
 

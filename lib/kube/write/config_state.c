@@ -96,14 +96,20 @@ void config_state_add_unavailable(json_object *unavailable, enum dataplane_featu
 			    dataplane_features[feature].name, cause);
 }
 
-void config_state_format_unavailable(json_object *unavailable, struct buf *out)
+static void format_unavailable(json_object *unavailable, bool only_faults, struct buf *out)
 {
 	json_for_each (unavailable, item)
 		for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++)
-			if (json_is(item, "feature", dataplane_features[i].name))
+			if (json_is(item, "feature", dataplane_features[i].name) &&
+			    !(only_faults && i == DATAPLANE_FEATURE_DEFAULT_BYPASS))
 				buf_printf(out, "%s%s: %s", out->len > 0 ? "\n" : "",
 					   dataplane_features[i].effect,
 					   kube_json_str(item, "message"));
+}
+
+void config_state_format_unavailable(json_object *unavailable, struct buf *out)
+{
+	format_unavailable(unavailable, false, out);
 }
 
 /* Server-side apply creates the object or takes it over from the previous pod. */
@@ -213,18 +219,22 @@ bool config_state_set(struct config_state *s, json_object *errors, json_object *
 		      usec_t wall)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
+	json_object *features = json_length(unavailable) > 0 ? unavailable : NULL;
 
 	config_state_format_errors(errors, &text);
-	config_state_format_unavailable(unavailable, &text);
-	if (s->errors && strcmp(s->errors, buf_str(&text)) == 0)
+	format_unavailable(unavailable, true, &text);
+	bool same_errors = s->errors && strcmp(s->errors, buf_str(&text)) == 0;
+
+	if (same_errors && json_object_equal(s->unavailable, features))
 		return false;
 	free(s->errors);
 	s->errors = xstrdup(buf_str(&text));
 	json_object_put(s->error_list);
 	s->error_list = first_errors(errors);
 	json_object_put(s->unavailable);
-	s->unavailable = json_length(unavailable) > 0 ? json_object_get(unavailable) : NULL;
-	s->since = wall;
+	s->unavailable = json_object_get(features);
+	if (!same_errors)
+		s->since = wall;
 	s->dirty = true;
 	return true;
 }
