@@ -6,12 +6,12 @@ add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_rea
 target_link_libraries(legacy_config_core PUBLIC kube_core config yaml base PkgConfig::JSONC)
 
 # The cluster model, the checks, the status, and the prediction of allocations and announcements.
-add_library(cli_model_core STATIC checks/aggregates.c
+add_library(cli_model_core STATIC checks/admission.c checks/aggregates.c
   checks/announced.c checks/checks.c checks/control_plane.c
   checks/crds.c checks/data_plane.c checks/environment.c checks/hosts.c checks/findings.c
   checks/frr_k8s.c checks/installation.c checks/migration.c checks/migration_settings.c
   checks/nodes.c checks/pod_readiness.c checks/probe.c checks/revisions.c checks/services.c
-  checks/pod_range.c checks/speaker_only.c
+  checks/pod_range.c checks/speaker_only.c model/admission.c
   model/docs.c model/cluster.c model/control_plane.c model/decide.c model/facts.c model/foreign.c model/invalid.c
   model/last_move.c model/reported_health.c model/owners.c model/permissions.c model/retained.c
   model/rollouts.c model/routes.c model/sessions.c model/settings.c model/unannounced.c
@@ -37,7 +37,7 @@ target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
 add_executable(kubectl-metallb client/credentials.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c
-  main.c model/fetch.c model/fetch_service.c model/watch.c command/options.c
+  main.c model/fetch.c model/fetch_admission.c model/fetch_service.c model/watch.c command/options.c
   plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
   validate/validate.c wait/wait.c why/explain.c why/probe.c why/why.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)

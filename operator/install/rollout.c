@@ -355,7 +355,7 @@ void install_evaluate(const struct install_observed *obs, struct install_status 
 		degrade(st, "InvalidSpec");
 		buf_printf(&st->message, "%s; the running speakers are unchanged", obs->invalid);
 	} else if (*obs->failure) {
-		degrade(st, obs->forbidden ? "Forbidden" : "FailedToSyncMetalLBResources");
+		degrade(st, obs->forbidden ? "Forbidden" : INSTALL_SYNC_FAILED);
 		buf_add_str(&st->message, obs->failure);
 		if (obs->forbidden)
 			buf_add_str(&st->message,

@@ -79,6 +79,8 @@ enum install_state { INSTALL_AVAILABLE, INSTALL_PROGRESSING, INSTALL_DEGRADED };
 
 /* The reason of the Available condition if only the canary cannot be installed. */
 #define INSTALL_CANARY_FAILED "FailedToSyncCanary"
+/* The reason of the Degraded condition after a failed write that RBAC has permitted. */
+#define INSTALL_SYNC_FAILED "FailedToSyncMetalLBResources"
 
 struct install_observed {
 	const char *wrong_name;     /* the resource's name if it is not "metallb", else NULL */

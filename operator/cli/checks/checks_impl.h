@@ -6,6 +6,7 @@
 #ifndef CLI_CHECKS_CHECKS_IMPL_H
 #define CLI_CHECKS_CHECKS_IMPL_H
 
+#include "metallb/config_state.h"
 #include "operator/cli/checks/findings.h"
 
 /* Suggested fixes, which must work for users who have no source checkout. */
@@ -14,6 +15,10 @@
 #define FIX_CRDS        "apply metallb-c-crds.yaml from the release"
 #define FIX_MIGRATE     "finish the migration by deleting MetalLB's controller and speakers"
 #define FIX_UNSUPPORTED "remove the field, or use a built-in BGP backend"
+#define FIX_MARK_PODS                                                                              \
+	"apply " MARK_PODS_MANIFEST " from the release and set spec.markPodsNotReady in "          \
+	"the MetalLB resource (Helm value: markPodsNotReady)"
+#define MARK_PODS_MANIFEST "metallb-c-mark-pods-not-ready.yaml"
 #define FIX_OFF_LINK                                                                               \
 	"use a pool in the nodes' subnet; if the clients or their router have an on-link route "   \
 	"to "                                                                                      \
@@ -45,6 +50,14 @@ void check_webhook(struct checker *ck);
 /* Reports RBAC permissions that the service accounts or the current user lack. */
 void check_rbac(struct checker *ck);
 
+/* ---- checks/admission.c ---- */
+
+/*
+ * Reports an admission policy that would deny NET_ADMIN to the successor of `speaker`, MetalLB's
+ * DaemonSet (may be NULL). Part of check_migration().
+ */
+void check_migration_admission(struct checker *ck, json_object *speaker);
+
 /* ---- checks/control_plane.c ---- */
 
 /* Checks that each control plane VIP has one owner and that the control plane nodes are healthy. */
@@ -59,6 +72,9 @@ void check_crds(struct checker *ck);
 
 /* Reports a disabled data plane, unavailable features, and VIPs that lack their return gateway. */
 void check_data_plane_features(struct checker *ck);
+
+/* Returns whether any speaker reports the feature as unavailable. */
+bool check_lacks_feature(const struct facts *f, enum dataplane_feature feature);
 
 /* ---- checks/hosts.c ---- */
 

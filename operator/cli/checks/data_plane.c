@@ -5,7 +5,9 @@
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
-#include "operator/install/render.h"
+#include "operator/coexist/kube_proxy.h"
+
+#define CAUSES_MAX 3 /* in one message */
 
 #define FIX_CAUSE "give the nodes what they lack, or "
 #define FIX_GATEWAY_LINK                                                                           \
@@ -14,7 +16,8 @@
 
 static const char *const fixes[DATAPLANE_FEATURE_COUNT] = {
 	[DATAPLANE_FEATURE_BASE] =
-		FIX_CAUSE "turn off dataPlane.enabled and use markPodsNotReady instead",
+		FIX_CAUSE "unset dataPlane.enabled, which keeps the bypass where it works, and use "
+			  "markPodsNotReady",
 	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = FIX_CAUSE "turn off dataPlane.keepConnections",
 	[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] =
 		FIX_CAUSE "remove spec.spreadConnections from the L2Advertisements",
@@ -99,14 +102,60 @@ static void report_item(struct checker *ck, const char *node, json_object *item)
 	}
 }
 
-/* Returns false if the settings are unknown. */
-static bool is_disabled(const struct checker *ck)
+static json_object *find_feature(json_object *items, enum dataplane_feature feature)
 {
-	json_object *metallb = json_find_named(ck->f->results[FACT_METALLBS].value, RENDER_NAME);
+	return json_find(items, "feature", dataplane_features[feature].name);
+}
 
-	if (facts_operator_manages_speakers(ck->f))
-		return metallb && !json_flag(json_at(metallb, "spec", "dataPlane"), "enabled");
-	return workload_find_ours(ck->f, FACT_DAEMONSETS) && !ck->cluster->settings.data_plane;
+bool check_lacks_feature(const struct facts *f, enum dataplane_feature feature)
+{
+	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
+		if (find_feature(json_at(state, "status", "unavailableFeatures"), feature))
+			return true;
+	return false;
+}
+
+static void suggest_other_than_bypass(const struct checker *ck, struct buf *fix)
+{
+	_cleanup_(buf_fini) struct buf mode = {0};
+	bool known = kube_proxy_check(ck->f->results[FACT_KUBE_PROXY].value, &mode) !=
+		     KUBE_PROXY_UNKNOWN;
+
+	if (!ck->cluster->settings.mark_pods_not_ready)
+		buf_add_str(fix, FIX_MARK_PODS);
+	if (!known || strcmp(buf_str(&mode), "ipvs") == 0)
+		buf_printf(
+			fix,
+			"%swith kube-proxy in IPVS mode, dataPlane.enabled: true runs the bypass, "
+			"whose traffic skips the nodes' INPUT rules",
+			fix->len > 0 ? "; " : "");
+}
+
+/*
+ * Adds one note for all nodes without the default bypass, even if their causes differ. `items` maps
+ * nodes to their unavailableFeatures.
+ */
+static void report_default_bypass(struct checker *ck, const struct table *items)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+	_cleanup_(buf_fini) struct buf causes = {0}, fix = {0};
+
+	table_for_each (items, e) {
+		json_object *item = find_feature(e->value, DATAPLANE_FEATURE_DEFAULT_BYPASS);
+		const char *cause = kube_json_str(item, "message");
+
+		if (item && !table_set(&seen, cause, item) && table_count(&seen) <= CAUSES_MAX)
+			buf_printf(&causes, "%s%s", causes.len > 0 ? "; " : "", cause);
+	}
+	if (table_count(&seen) > CAUSES_MAX)
+		buf_add_str(&causes, "; and other causes");
+	suggest_other_than_bypass(ck, &fix);
+	table_for_each (items, e)
+		if (find_feature(e->value, DATAPLANE_FEATURE_DEFAULT_BYPASS))
+			check_report_on(ck, ABOUT(.node = e->key, .label = e->key), NOTE,
+					buf_str(&fix), "%s on {}: %s",
+					dataplane_features[DATAPLANE_FEATURE_DEFAULT_BYPASS].effect,
+					buf_str(&causes));
 }
 
 static void report_disabled(struct checker *ck)
@@ -114,10 +163,12 @@ static void report_disabled(struct checker *ck)
 	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
 	bool has_proxy = ck->f->results[FACT_KUBE_PROXY].value;
 	bool managed = facts_operator_manages_speakers(ck->f);
-	_cleanup_free_ char *fix = xasprintf(
-		"%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ",
-		managed ? "enable it in the MetalLB resource (Helm value: dataPlane.enabled)"
-			: "set the Helm value dataPlane.enabled=true");
+	_cleanup_free_ char *fix =
+		xasprintf("%sif the speakers may have NET_ADMIN, remove dataPlane.enabled from the "
+			  "%s for the "
+			  "bypass alone, or set it to true for ping as well",
+			  has_proxy ? "" : "only if the nodes run kube-proxy: ",
+			  managed ? "MetalLB resource" : "Helm values (--reuse-values keeps it)");
 
 	check_report(ck, NOTE, fix,
 		     "the data plane is disabled: requests go to the pods of a dead node for "
@@ -125,7 +176,7 @@ static void report_disabled(struct checker *ck)
 		     has_proxy ? "" : "; it requires kube-proxy, whose ConfigMap was not found");
 	if (managed)
 		check_suggest(ck, "kubectl -n %s patch metallb metallb --type=merge -p '%s'",
-			      ck->f->ns, "{\"spec\":{\"dataPlane\":{\"enabled\":true}}}");
+			      ck->f->ns, "{\"spec\":{\"dataPlane\":{\"enabled\":null}}}");
 }
 
 void check_data_plane_features(struct checker *ck)
@@ -153,6 +204,7 @@ void check_data_plane_features(struct checker *ck)
 	table_for_each (&items, e)
 		json_for_each ((json_object *)e->value, item)
 			report_item(ck, e->key, item);
-	if (is_disabled(ck) && !check_prefers_pod_readiness(ck))
+	report_default_bypass(ck, &items);
+	if (settings_disable_data_plane(ck->f) && !check_prefers_pod_readiness(ck))
 		report_disabled(ck);
 }

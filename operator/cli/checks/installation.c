@@ -10,6 +10,7 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/admission.h"
 #include "operator/cli/model/rollouts.h"
 #include "operator/coexist/workload.h"
 #include "operator/install/rollout.h"
@@ -189,28 +190,33 @@ void check_report_failed_pods(struct checker *ck, json_object *workload)
 	report_pods(ck, workload, true);
 }
 
-/* Reports why the workload lacks pods, if an Event has the cause. Returns whether it does. */
-static bool report_create_failure(struct checker *ck, json_object *o, const char *component)
+/* Reports why the workload lacks pods, and returns true, if the cause is known. Always sets `fix`.
+ */
+static bool report_create_failure(struct checker *ck, json_object *o, const char *component,
+				  struct fix *fix)
 {
-	_cleanup_(fix_fini) struct fix fix = {0};
-	const char *failure = workload_create_failure(ck->f, o, &fix);
+	const char *failure = workload_create_failure(ck->f, o, fix);
 
 	if (!failure)
 		return false;
 	check_report(ck, BAD, NULL, "%s pods cannot be created: %s", component, failure);
-	check_set_fix(ck, &fix);
+	check_set_fix(ck, fix);
 	return true;
 }
 
 static void report_ready(struct checker *ck, json_object *o, const char *component, int64_t have,
 			 int64_t want, bool lacks_pods)
 {
-	if (have >= want)
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (have >= want) {
 		check_report(ck, OK, NULL, "%s: %lld of %lld pods are Ready", component,
 			     (long long)have, (long long)want);
-	else if (!lacks_pods || !report_create_failure(ck, o, component))
+	} else if (!lacks_pods || !report_create_failure(ck, o, component, &fix)) {
 		check_report(ck, lacks_pods ? BAD : NOTE, NULL, "%lld of %lld %s pods are Ready",
 			     (long long)have, (long long)want, component);
+		check_set_fix(ck, &fix);
+	}
 }
 
 static void check_deployment(struct checker *ck, json_object *o, const char *component)
@@ -264,6 +270,7 @@ static void check_speakers(struct checker *ck, json_object *o)
 {
 	int64_t want = clamped_int(o, "status", "desiredNumberScheduled");
 	int64_t have = clamped_int(o, "status", "numberReady");
+	_cleanup_(fix_fini) struct fix fix = {0};
 	int64_t unready = 0;
 
 	/* Only the nodes' health shows whether a speaker pod is being replaced. */
@@ -274,7 +281,7 @@ static void check_speakers(struct checker *ck, json_object *o)
 	if (want > 0)
 		report_ready(ck, o, "speaker", have, want,
 			     unready + count_replacing(ck) < want - have);
-	else if (!report_create_failure(ck, o, "speaker"))
+	else if (!report_create_failure(ck, o, "speaker", &fix))
 		check_report(ck, BAD,
 			     "correct spec.nodeSelector of the MetalLB resource (Helm value: "
 			     "speaker.nodeSelector)",
@@ -396,6 +403,17 @@ static void check_unmanaged_rollout(struct checker *ck)
 		check_report(ck, OK, NULL, "DaemonSet %s is up to date", name);
 }
 
+static void report_degraded(struct checker *ck, const char *name, json_object *condition)
+{
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (admission_result(ck->f) == ADMISSION_DENIES_NET_ADMIN)
+		admission_suggest(ck->f, &fix);
+	check_report(ck, BAD, NULL, "MetalLB %s is Degraded: %s", name,
+		     kube_json_str(condition, "message"));
+	check_set_fix(ck, &fix);
+}
+
 /* Checks the speaker rollout, using the conditions of the MetalLB resource. */
 void check_rollout(struct checker *ck)
 {
@@ -417,8 +435,7 @@ void check_rollout(struct checker *ck)
 		const char *name = kube_meta_str(o, "name");
 
 		if ((c = json_true_condition(o, "Degraded")))
-			check_report(ck, BAD, NULL, "MetalLB %s is Degraded: %s", name,
-				     kube_json_str(c, "message"));
+			report_degraded(ck, name, c);
 		else if ((c = json_true_condition(o, "Progressing")))
 			check_report(ck, NOTE, NULL, "MetalLB %s is Progressing: %s", name,
 				     kube_json_str(c, "message"));

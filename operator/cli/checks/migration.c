@@ -453,6 +453,7 @@ void check_migration(struct checker *ck)
 	    !workload_find_bundled_frr_k8s(f, speaker))
 		m.new_backend = BACKEND_FRR_K8S;
 	check_lost_settings(ck);
+	check_migration_admission(ck, speaker);
 	check_frr_k8s_preparation(ck);
 	load_legacy_config(&m);
 	compare(&m);

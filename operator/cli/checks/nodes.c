@@ -282,6 +282,7 @@ void check_ports(struct checker *ck)
 /* ---- pauses ---- */
 
 #define KEPT_PAUSE_MAX_MS 5000 /* the longest pause that keepConnections bridges */
+#define FIX_KEEP          "set dataPlane.enabled and dataPlane.keepConnections to true"
 #define FIX_TIMEOUT       "raise speakerConfig.heartbeatTimeout above the pause"
 
 static const char *pause_fix(const struct facts *f, int pause_ms)
@@ -291,9 +292,10 @@ static const char *pause_fix(const struct facts *f, int pause_ms)
 	    workload_flag(workload_find_ours(f, FACT_DAEMONSETS), "keep-connections", false))
 		return FIX_TIMEOUT;
 	if (!f->results[FACT_KUBE_PROXY].value)
-		return FIX_TIMEOUT "; if the nodes run kube-proxy and their kernel supports it, "
-				   "enable dataPlane.keepConnections instead";
-	return "enable dataPlane.keepConnections, or " FIX_TIMEOUT;
+		return FIX_TIMEOUT
+			"; if the nodes run kube-proxy and their kernel supports it, " FIX_KEEP
+			" instead";
+	return FIX_KEEP ", or " FIX_TIMEOUT;
 }
 
 void check_pauses(struct checker *ck)

@@ -9,7 +9,6 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/workload.h"
 
-#define MANIFEST     "metallb-c-mark-pods-not-ready.yaml"
 #define SPEAKERS_MIN 3 /* With fewer speakers, the survivors are never a majority. */
 
 /* Some distributions embed kube-proxy, so its absence alone does not imply a replacement. */
@@ -29,10 +28,9 @@ static bool replaces_kube_proxy(const struct facts *f)
 
 const char *check_data_plane_obstacle(const struct facts *f)
 {
-	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
-		if (json_find(json_at(state, "status", "unavailableFeatures"), "feature",
-			      dataplane_features[DATAPLANE_FEATURE_BASE].name))
-			return "the data plane is unavailable";
+	if (check_lacks_feature(f, DATAPLANE_FEATURE_BASE) ||
+	    check_lacks_feature(f, DATAPLANE_FEATURE_DEFAULT_BYPASS))
+		return "the data plane is unavailable";
 	return replaces_kube_proxy(f) ? "the data plane needs kube-proxy, which has no DaemonSet"
 				      : NULL;
 }
@@ -48,13 +46,17 @@ static void check_enabled(struct checker *ck, json_object *daemonset)
 
 	if (!policy->value && !policy->error)
 		check_report(ck, BAD,
-			     "apply " MANIFEST " from the release; it requires Kubernetes 1.30",
+			     "apply " MARK_PODS_MANIFEST
+			     " from the release; it requires Kubernetes 1.30",
 			     "markPodsNotReady has no effect: ValidatingAdmissionPolicyBinding %s "
 			     "is missing",
 			     DOWN_REPORT_POLICY);
 	else if (json_object_get_int(json_at(daemonset, "status", "desiredNumberScheduled")) <
 		 SPEAKERS_MIN)
-		check_report(ck, WARN, "run speakers on more nodes, or use the data plane",
+		check_report(ck, WARN,
+			     "run speakers on more nodes, or rely on the bypass, which needs "
+			     "kube-proxy and "
+			     "runs unless dataPlane.enabled is false",
 			     "markPodsNotReady has no effect with fewer than %d speakers",
 			     SPEAKERS_MIN);
 	else if (check_require(ck, FACT_DOWN_REPORT_POLICY))
@@ -92,14 +94,16 @@ void check_pod_readiness(struct checker *ck)
 {
 	json_object *daemonset = workload_find_ours(ck->f, FACT_DAEMONSETS);
 	const char *obstacle = check_data_plane_obstacle(ck->f);
+	/* Such speakers know whether they can bypass, and check_data_plane_features() has the note.
+	 */
+	bool by_default = workload_flag(daemonset, "default-bypass", false) ||
+			  check_lacks_feature(ck->f, DATAPLANE_FEATURE_DEFAULT_BYPASS);
 
 	if (daemonset && ck->cluster->settings.mark_pods_not_ready) {
 		check_enabled(ck, daemonset);
 		check_replicas(ck);
-	} else if (daemonset && obstacle) {
-		check_report(ck, NOTE,
-			     "apply " MANIFEST " from the release and set spec.markPodsNotReady in "
-			     "the MetalLB resource (Helm value: markPodsNotReady)",
+	} else if (daemonset && obstacle && !by_default) {
+		check_report(ck, NOTE, FIX_MARK_PODS,
 			     "requests go to the pods of a dead node for about 50 s, and %s",
 			     obstacle);
 	}

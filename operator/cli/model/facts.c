@@ -49,6 +49,7 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 			      "validating-webhook-configuration"},
 	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_PROBE] = {"connections"},
+	[FACT_ADMISSION] = {"admission"},
 	[FACT_VIP] = {"control-plane-vip"},
 	[FACT_VIP_PODS] = {"control-plane-vip-pods", COMMON, &kube_pods, CONTROL_PLANE_NAMESPACE,
 			   .labels = CONTROL_PLANE_SELECTOR},

@@ -54,7 +54,8 @@ enum fact {
 	FACT_FRR_SESSIONS,       /* frr-k8s's BGPSessionStates, in all namespaces */
 	FACT_PASSWORDS,          /* Secrets of type basic-auth */
 	FACT_SECRETS,
-	FACT_PROBE, /* the connections of `why --probe`; see why/probe.h */
+	FACT_PROBE,     /* the connections of `why --probe`; see why/probe.h */
+	FACT_ADMISSION, /* dry runs of the speaker with NET_ADMIN; see model/admission.h */
 	FACT_COUNT
 };
 

@@ -35,7 +35,7 @@ static const struct kube_resource access_reviews = {
 	.plural = "subjectaccessreviews",
 	.kind = "SubjectAccessReview",
 };
-static const struct kube_resource self_reviews = {
+const struct kube_resource fetch_self_reviews = {
 	.group = "authorization.k8s.io",
 	.version = "v1",
 	.plural = "selfsubjectaccessreviews",
@@ -314,7 +314,7 @@ static void review_permission(struct fetch *fetch, struct json_object *r)
 	struct json_object *spec = json_new("{'resourceAttributes':%p}", attributes_of(r));
 	_cleanup_(buf_fini) struct buf body = {0};
 
-	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
+	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &fetch_self_reviews};
 	q->permission = json_append(
 		fetch->facts->permissions, "{'account'?:%s, 'permission':%p, 'ofMetalLB'?:%p}",
 		account, format_permission(r), json_object_get(kube_json_get(r, "ofMetalLB")));
@@ -515,8 +515,10 @@ static bool facts_fetch(struct kube_client *client, const char *ns, unsigned set
 		if (sets & FACTS_STATUS)
 			complete_sample(&fetch);
 	}
-	if (sets & FACTS_STATUS)
+	if (sets & FACTS_STATUS) {
 		facts->results[FACT_VIP].value = vip_poll_once(client);
+		fetch_admission(&fetch);
+	}
 	if (!(sets & FACTS_DOCTOR))
 		return true;
 	facts->permissions = json_new("[]");

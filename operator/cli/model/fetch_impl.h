@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The requests that model/fetch.c and model/fetch_service.c share.
+ * The requests that the files model/fetch*.c share.
  */
 #ifndef CLI_MODEL_FETCH_IMPL_H
 #define CLI_MODEL_FETCH_IMPL_H
@@ -24,6 +24,8 @@ struct query {
 	const void *user;
 };
 
+extern const struct kube_resource fetch_self_reviews; /* SelfSubjectAccessReviews */
+
 /* Initializes `fetch` and waits for FACT_VERSION. Returns false and sets `err` if that fails. */
 bool fetch_begin(struct fetch *fetch, struct kube_client *client, const char *ns, unsigned sets,
 		 struct facts *facts, struct err *err);
@@ -35,5 +37,10 @@ void fetch_list(struct fetch *fetch, enum fact fact, struct query query);
 void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped);
 /* Blocks until all requests have finished. */
 void fetch_wait(struct fetch *fetch);
+/*
+ * Fetches FACT_ADMISSION if the other facts call for it, and blocks meanwhile. No other request may
+ * be in flight.
+ */
+void fetch_admission(struct fetch *fetch);
 
 #endif

@@ -215,6 +215,7 @@ static bool fetch_service(struct fetch *fetch, const char *key, struct err *err)
 	table_fini(&t.neighbors);
 	table_fini(&t.ips);
 	fetch->facts->results[FACT_VIP].value = vip_poll_once(fetch->client);
+	fetch_admission(fetch);
 	return true;
 }
 

@@ -46,6 +46,18 @@ static const char *frr_k8s_namespace(const struct facts *f, json_object *speaker
 		       or_else(workload_env(speaker, "FRRK8S_NAMESPACE"), f->ns));
 }
 
+bool settings_disable_data_plane(const struct facts *f)
+{
+	json_object *resource = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
+	json_object *enabled = kube_json_get(json_at(resource, "spec", "dataPlane"), "enabled");
+	json_object *speaker = workload_find_ours(f, FACT_DAEMONSETS);
+
+	if (facts_operator_manages_speakers(f))
+		return enabled && !json_object_get_boolean(enabled);
+	return speaker && !workload_flag(speaker, "data-plane", false) &&
+	       !workload_flag(speaker, "default-bypass", false);
+}
+
 struct cluster_settings cluster_settings_read(const struct facts *f, const struct docs *docs,
 					      const struct cli_options *opt)
 {
@@ -70,8 +82,6 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 					    speaker, "ignore-exclude-lb"),
 		.secret_passthrough = is_set(json_at(pending, "frrk8sConfig", "secretPassthrough"),
 					     speaker, "frrk8s-secret-passthrough"),
-		.data_plane =
-			is_set(json_at(pending, "dataPlane", "enabled"), speaker, "data-plane"),
 		.mark_pods_not_ready = is_set(kube_json_get(pending, "markPodsNotReady"), speaker,
 					      "mark-pods-not-ready"),
 		.node_checks = resource ? json_flag(kube_json_get(spec, "nodeChecks"), "enabled")

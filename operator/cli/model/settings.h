@@ -18,7 +18,7 @@ struct cluster_settings {
 	const char *frr_k8s_namespace;
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
-	bool data_plane, mark_pods_not_ready, node_checks;
+	bool mark_pods_not_ready, node_checks;
 	const char *gossip_port, *heartbeat_port; /* of the running speakers */
 	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
 	/* The operator has ANNOTATION_ALLOCATION_ONLY, and there is no speaker DaemonSet. */
@@ -40,5 +40,11 @@ struct cluster_settings {
  */
 struct cluster_settings cluster_settings_read(const struct facts *f, const struct docs *docs,
 					      const struct cli_options *opt);
+
+/*
+ * Returns whether dataPlane.enabled is false, in the MetalLB resource or else in the Helm values.
+ * Returns false if it is unset, true or unknown.
+ */
+bool settings_disable_data_plane(const struct facts *f);
 
 #endif

@@ -7,6 +7,7 @@
 #include "metallb/keys.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/model/admission.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
 
@@ -230,6 +231,33 @@ bool daemonset_selects_no_node(json_object *o)
 	return r.observed && r.desired == 0 && json_at(o, "status", "desiredNumberScheduled");
 }
 
+/* Appends the remedy for rejected pods. Returns the error, which is `event` (may be NULL) by
+ * default. */
+static const char *suggest_for_rejection(const struct facts *f, json_object *workload,
+					 const char *event, struct fix *fix)
+{
+	bool suspected = admission_is_suspected(f, workload);
+
+	if (suspected && admission_result(f) == ADMISSION_DENIES_NET_ADMIN) {
+		admission_suggest(f, fix);
+		return kube_json_str(f->results[FACT_ADMISSION].value, "message");
+	}
+	if (event && strstr(event, "PodSecurity")) {
+		suggest_pod_security(f, fix);
+		return event;
+	}
+	if (event)
+		buf_add_str(&fix->text,
+			    "change the quota or admission policy that the error names");
+	/* The user may lack the permission for a dry run, or be exempt from the policy. */
+	if (suspected)
+		buf_printf(&fix->text,
+			   "%sif a policy denies the capability NET_ADMIN, set dataPlane.enabled: "
+			   "false",
+			   event ? "; " : "");
+	return event;
+}
+
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix)
 {
 	json_object *events = f->results[FACT_EVENTS].value, *pods = f->results[FACT_PODS].value;
@@ -254,12 +282,7 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 		since = kube_json_str(e, "lastTimestamp");
 		message = kube_json_str(e, "message");
 	}
-	if (message && strstr(message, "PodSecurity"))
-		suggest_pod_security(f, fix);
-	else if (message)
-		buf_add_str(&fix->text,
-			    "change the quota or admission policy that the error names");
-	return message;
+	return suggest_for_rejection(f, workload, message, fix);
 }
 
 json_object *pod_creation_warning(const struct facts *f, json_object *pod)

@@ -96,8 +96,8 @@ bool daemonset_selects_no_node(json_object *o);
 
 /*
  * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
- * Returns NULL if the workload is NULL, needs no pod, or has no FailedCreate event since its newest
- * pod.
+ * Returns NULL if the workload is NULL or needs no pod, or if neither a dry run nor a FailedCreate
+ * event since its newest pod gives a cause. There may be advice even then.
  */
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix);
 

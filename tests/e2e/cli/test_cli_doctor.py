@@ -26,7 +26,7 @@ def test_healthy_cluster_passes(cluster):
     assert [severity for severity, _ in found["kube-proxy"]] == ["note"]
     status, text = run_doctor(cluster)
     assert status == 0 and "ok    leader             controller-" in text and "BAD" not in text
-    assert "the data plane is disabled" in text and "dataPlane.enabled" in text
+    assert "data-plane" not in found and "pod-readiness" not in found
 
 
 @pytest.fixture

@@ -99,6 +99,7 @@ def assert_backend_is_followed(site):
 
 # (Helm value, spec of the MetalLB resource, text in the DaemonSets, text that appears in doctor's output or vanishes from it)
 OTHER_SETTINGS = [
+    ("dataPlane.enabled=false", {"dataPlane": {"enabled": False}}, '["NET_RAW"]', "the data plane is disabled"),
     ("dataPlane.enabled=true", {"dataPlane": {"enabled": True}}, "--data-plane", "the data plane is disabled"),
     ("nodeChecks.enabled=true", {"nodeChecks": {"enabled": True}}, "metallb-canary", "nodeChecks is off"),
     ("markPodsNotReady=true", {"markPodsNotReady": True}, "--mark-pods-not-ready", "markPodsNotReady has no effect"),

@@ -67,10 +67,78 @@ cases:
   - id: healthy
     findings: []
   - id: data-plane-disabled
-    facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
+    facts:
+      metallbs: &no-data-plane
+        items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: false}}, status: {conditions: [{type: Available, status: "True"}]}}]
     findings: ["note data-plane: the data plane is disabled"]
+  - id: data-plane-unset
+    facts: &unset
+      metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
+      daemonsets:
+        items:
+          - &bypassing
+            <<: *speaker
+            spec:
+              template:
+                spec:
+                  containers:
+                    - image: metallb-c:latest
+                      command: [/speaker]
+                      args: [--default-bypass=true]
+                      env: [{name: METALLB_PASSWORDS_SECRET}]
+                      securityContext: {capabilities: {add: [NET_RAW, NET_ADMIN]}}
+    findings: []
+  - id: default-bypass-works-with-an-embedded-kube-proxy
+    facts: {<<: *unset, daemonsets: {items: [*bypassing, {metadata: {name: calico-node}}]}}
+    findings: []
+  - id: default-bypass-unavailable
+    facts: &no-bypass
+      <<: *unset
+      daemonsets: {items: [*bypassing, {metadata: {name: cilium}}]}
+      configurationstates:
+        items:
+          - {metadata: {name: speaker-n1, labels: {metallb.io/node-name: n1}}, status: &ebpf {unavailableFeatures: [{feature: DefaultBypass, message: eBPF}]}}
+          - {metadata: {name: speaker-n2, labels: {metallb.io/node-name: n2}}, status: {unavailableFeatures: [{feature: DefaultBypass, message: old kernel}]}}
+          - {metadata: {name: speaker-n3, labels: {metallb.io/node-name: n3}}, status: *ebpf}
+    findings: ["note data-plane: the pods of dead nodes are not bypassed on n1, n2, n3: eBPF; old kernel"]
+    fix: "apply metallb-c-mark-pods-not-ready.yaml from the release and set spec.markPodsNotReady in the MetalLB resource (Helm value: markPodsNotReady)"
+  - id: default-bypass-in-ipvs-mode
+    facts: {<<: *no-bypass, kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
+    findings: [note data-plane]
+    fix: "apply metallb-c-mark-pods-not-ready.yaml from the release and set spec.markPodsNotReady in the MetalLB resource (Helm value: markPodsNotReady); with kube-proxy in IPVS mode, dataPlane.enabled: true runs the bypass, whose traffic skips the nodes' INPUT rules"
+
+  # admission policies that deny NET_ADMIN
+  - id: net-admin-denied
+    facts: &no-speaker
+      <<: *unset
+      daemonsets: {items: [{<<: *bypassing, status: {desiredNumberScheduled: 1}}]}
+      admission: &net-admin-denied {kind: Pod, message: not here, admittedWithout: true}
+    findings: ["bad workloads: speaker pods cannot be created: not here"]
+    fix: &allow-or-disable "an admission policy denies the capability NET_ADMIN; allow it for the speakers, or set dataPlane.enabled: false in the MetalLB resource"
+  - id: speaker-denied-for-another-cause
+    facts:
+      <<: *no-speaker
+      admission: &denied-anyway {kind: Pod, message: exceeded quota, admittedWithout: false}
+      events: {items: [{reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, message: NET_ADMIN}]}
+    findings: ["bad workloads: speaker pods cannot be created"]
+    fix: change the quota or admission policy that the error names
+  - id: speaker-denied-without-a-dry-run
+    facts: {<<: *no-speaker, admission: you may not create pods}
+    findings: ["bad workloads: 0 of 1 speaker pods are Ready"]
+    fix: &maybe-net-admin "if a policy denies the capability NET_ADMIN, set dataPlane.enabled: false"
+  - id: user-is-exempt-from-the-policy
+    facts: {<<: *no-speaker, admission: {}}
+    findings: ["bad workloads: 0 of 1 speaker pods are Ready"]
+    fix: *maybe-net-admin
+  - id: net-admin-denied-to-the-daemonset
+    facts:
+      admission: {<<: *net-admin-denied, kind: DaemonSet}
+      metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Degraded, status: "True", reason: FailedToSyncMetalLBResources}]}}]}
+    findings: ["bad rollout: MetalLB metallb is Degraded"]
+    fix: *allow-or-disable
+
   - id: data-plane-disabled-without-kube-proxy
-    facts: {kube-proxy: null, metallbs: {items: [{metadata: {name: metallb}}]}}
+    facts: {kube-proxy: null, metallbs: *no-data-plane}
     findings:
       - "note kube-proxy: there is no kube-proxy ConfigMap"
       - "note data-plane: the data plane is disabled: requests go to the pods of a dead node for about 50 s, and VIPs do not reply to ping; it requires kube-proxy"
@@ -171,7 +239,7 @@ cases:
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
     findings: ["note pauses: n2 did not reply for up to 2.1 s"]
-    fix: enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout above the pause
+    fix: set dataPlane.enabled and dataPlane.keepConnections to true, or raise speakerConfig.heartbeatTimeout above the pause
   - id: paused-node-with-an-ebpf-proxy
     facts: {<<: *paused-node, daemonsets: {items: [*speaker, {metadata: {name: cilium}}]}}
     findings: [note pauses, note pod-readiness]
@@ -203,7 +271,7 @@ cases:
       - "note pod-readiness: requests go to the pods of a dead node for about 50 s, and the data plane is unavailable"
   - id: kube-proxy-replacement
     facts:
-      metallbs: &no-data-plane {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
+      metallbs: *no-data-plane
       daemonsets: {items: [*speaker, {metadata: {name: cilium, namespace: kube-system}}]}
     findings: ["note pod-readiness: requests go to the pods of a dead node for about 50 s, and the data plane needs kube-proxy"]
   - id: cilium-with-kube-proxy
@@ -468,6 +536,12 @@ cases:
                   containers:
                     - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_PASSWORDS_SECRET}]}
             status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
+      metallbs: {items: []}
+    findings: []
+  - id: helm-with-the-default-bypass
+    facts:
+      deployments: *helm-operator
+      daemonsets: {items: [{<<: *bypassing, status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}}]}
       metallbs: {items: []}
     findings: []
   - id: helm-rollout-and-stray-resource
@@ -1203,6 +1277,18 @@ cases:
     permissions: [{account: speaker, allowed: true}]
     findings: ["bad workloads: the controller has spec.replicas: 0"]
     fix: kubectl -n ns scale deployment controller --replicas=1
+  - id: migration-without-net-admin
+    facts: {<<: *metallb-0-16, admission: *net-admin-denied}
+    findings: ["bad migration: an admission policy denies the capability NET_ADMIN"]
+  - id: migration-without-net-admin-is-prepared
+    facts: {<<: *metallb-0-16, admission: *net-admin-denied, metallbs: *no-data-plane}
+    findings: []
+  - id: migration-is-denied-for-another-cause
+    facts: {<<: *metallb-0-16, admission: *denied-anyway}
+    findings: ["unknown migration: not checked: whether the new speakers would be admitted"]
+  - id: migration-without-a-dry-run
+    facts: {<<: *metallb-0-16, admission: you may not create pods}
+    findings: ["unknown migration: not checked: you may not create pods"]
   - id: speaker-only-has-been-undone
     facts: {<<: *metallb-0-16, configurationstates: {items: [{metadata: {name: speaker-n1, annotations: {metallb.io/speaker-image: other}}}]}}
     permissions: *denied

@@ -1943,6 +1943,22 @@ cases:
           - {reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, lastTimestamp: "2025-12-31T23:50:00Z",
              message: 'Error creating: pods "speaker-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces'}
     names: ["BAD speaker pods cannot be created: Error creating", "kubectl label --overwrite namespace ns pod-security"]
+  - id: net-admin-denied
+    exit: 1
+    facts:
+      <<: *rejected
+      daemonsets:
+        items:
+          - <<: *speakers
+            spec:
+              template:
+                spec:
+                  containers:
+                    - {command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}], securityContext: {capabilities: {add: [NET_ADMIN]}}}
+            status: {desiredNumberScheduled: 2, numberReady: 0}
+      events: {items: []}
+      admission: {kind: Pod, message: not here, admittedWithout: true}
+    names: ["BAD speaker pods cannot be created: not here", "set dataPlane.enabled: false"]
   - id: no-privileges-for-a-tenant-that-imitates-the-installation
     exit: 1
     facts: {<<: *rejected, metallbs: null, configurationstates: null}
@@ -2267,6 +2283,14 @@ cases:
       bgpadvertisements: {items: [{metadata: {name: all, namespace: ns}, spec: {peers: [top]}}]}
     names: ["its BGPAdvertisements select no BGPPeer", "Fix: check spec.peers"]
 
+  - id: default-bypass-unavailable
+    exit: 0
+    problems: 0
+    facts:
+      configurationstates:
+        items:
+          - metadata: {name: speaker-n1, labels: {metallb.io/node-name: n1}}
+            status: {result: Valid, unavailableFeatures: [{feature: DefaultBypass, message: eBPF}]}
   - id: kernel-lacks-an-option
     exit: 1
     facts:
