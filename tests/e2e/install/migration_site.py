@@ -151,6 +151,11 @@ class Site:
         conversion = self.cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"]["strategy"]
         return {*self.cluster.kubectl("get", RELEASE_KINDS, "-n", SYSTEM, "-o", "name").split(), f"selector {selector}", f"conversion {conversion}"}
 
+    def rules_and_links(self):
+        """Returns our nftables tables and network interfaces on the nodes."""
+        return [f"{node.name}: {line}" for node in self.cluster.nodes
+                for line in node.ns.run(["sh", "-c", "nft list tables; ip -brief link"]).stdout.splitlines() if "metallb" in line]
+
     def assert_usable(self):
         """Asserts that a pool can be edited, a bad pool is rejected, and a new Service is served."""
         cluster, bad = self.cluster, {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "bad"}, "spec": {"addresses": ["x"]}}
@@ -268,5 +273,6 @@ def roll_back(site, title):
     with contextlib.suppress(TimeoutError):  # The assertion below names the objects.
         site.cluster.wait_for(lambda: not changes(), 120, "the garbage collector", interval=1)
     assert not changes(), changes()
+    assert not site.rules_and_links()
     if site.admin.old.has_controller:
         site.assert_usable()

@@ -13,10 +13,13 @@ import time
 
 import pytest
 
+from tests.cluster import cni
 from tests.e2e.cli.doctor import run_doctor
+from tests.e2e.data_plane.dataplane import bypasses, tables
 from tests.e2e.docs.steps import step
 from tests.e2e.install.bare import bare_cluster
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
+from tests.e2e.install.metallb_resource import patch
 from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, UNAUTHORIZED, installed, migrate, roll_back, stall
 from tests.e2e.install.migrations import (
     ONE_NODE, PAGE, ROLLBACK, TO_CHART, TO_MANIFESTS, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
@@ -46,6 +49,39 @@ def test_layer2_there_and_back(cluster, tmp_path, tool):
         site.admin.prepare()
         migrate(site)
         roll_back(site, "back")
+
+
+@pytest.mark.parametrize("tool", [Helm, Kubectl])
+def test_way_back_removes_the_data_plane(cluster, tmp_path, tool):
+    with installed(tool(cluster, tmp_path, OLD)) as site:
+        admin = site.admin
+        admin.prepare()
+        if tool is Helm:
+            upgrade, wait = admin.commands()
+            admin.run(f"{upgrade} --set dataPlane.enabled=true,dataPlane.keepConnections=true", wait)
+        else:
+            patch(cluster, {"dataPlane": {"enabled": True, "keepConnections": True}})
+            admin.upgrade()
+        site.wait_for(OURS)
+        cluster.wait_for(lambda: all(tables(node) for node in cluster.nodes), 60, "the data plane's rules")
+        roll_back(site, "back")
+
+
+@pytest.mark.parametrize("tool", [Helm, Kubectl])
+def test_way_back_removes_an_active_bypass(cluster, tmp_path, tool):
+    survivor, victim = cluster.nodes
+    with installed(tool(cluster, tmp_path, OLD)) as site:
+        admin = site.admin
+        admin.prepare()
+        admin.upgrade()
+        site.wait_for(OURS)
+        assert not site.rules_and_links()
+        # The kubelets still reach the API server, so the victim's pods remain endpoints.
+        with cni.rules(survivor.ns, "input", f"ip saddr {victim.plan.ip4} drop"):
+            cluster.wait_for(lambda: bypasses(survivor), 60, "the bypass")
+            admin.roll_back(None)
+            cluster.wait_for(lambda: len(site.nodes_with(THEIRS)) == 2, 180, "MetalLB's speakers")
+            assert not site.rules_and_links()
 
 
 @pytest.mark.parametrize("tool", [Helm, ArgoCd, Kubectl])

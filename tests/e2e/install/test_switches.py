@@ -33,6 +33,7 @@ VALUES = [
     "speaker.memberlist.mlBindPort=7947",
     "speaker.settings.heartbeatPort=0",
     "speaker.settings.bgpListenPort=179",
+    "dataPlane.enabled=false",
     "dataPlane.enabled=true",
     "dataPlane.enabled=true,dataPlane.keepConnections=true",
     "nodeChecks.enabled=true",
@@ -47,6 +48,7 @@ VALUES = [
 ]
 FIELDS = [
     {"nodeChecks": {"enabled": True}},
+    {"dataPlane": {"enabled": False}},
     {"dataPlane": {"enabled": True}},
     {"dataPlane": {"enabled": True, "keepConnections": True}},
     {"markPodsNotReady": True},

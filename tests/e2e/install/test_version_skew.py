@@ -7,6 +7,7 @@ tests/kubeadm runs the documented upgrade commands under a real kubelet, with on
 
 import contextlib
 import json
+import os
 import subprocess
 import time
 
@@ -32,14 +33,15 @@ upgrades = pytest.mark.parametrize("builds", [
 class Manifest:
     """Installs with the data plane and the node checks."""
 
+    spec, has_defaults = {"dataPlane": {"enabled": True, "keepConnections": True}, "nodeChecks": {"enabled": True}}, False
+
     def __init__(self, cluster):
         self.cluster = cluster
 
     def install(self, version):
         self.upgrade(version)
         self.cluster.kubectl("-n", SYSTEM, "wait", "--for=create", "metallb/metallb", "--timeout=120s", timeout=130)
-        spec = {"dataPlane": {"enabled": True, "keepConnections": True}, "nodeChecks": {"enabled": True}}
-        self.cluster.kubectl("-n", SYSTEM, "patch", "metallb/metallb", "--type=merge", "-p", json.dumps({"spec": spec}))
+        self.cluster.kubectl("-n", SYSTEM, "patch", "metallb/metallb", "--type=merge", "-p", json.dumps({"spec": self.spec}))
 
     def upgrade(self, version):
         render = [version.source / "hack/render", "--image", f"{version.repository}:1", "-"]
@@ -50,6 +52,8 @@ class Manifest:
 
 class Helm:
     """Installs with the production values. An upgrade keeps the values of the older version, as a user's would."""
+
+    has_defaults = False
 
     def __init__(self, cluster):
         self.cluster, self.values = cluster, None
@@ -69,13 +73,25 @@ class Helm:
         self._helm("rollback", "metallb")
 
 
+class DefaultManifest(Manifest):
+    spec, has_defaults = {}, True
+
+
+class DefaultHelm(Helm):
+    has_defaults = True
+
+    def install(self, version):
+        self.values = os.devnull
+        self.upgrade(version)
+
+
 class SkewTestbed(FailoverTestbed):
     """The failover tests' cluster, which starts with `version`, and one more VIP that the test may move."""
 
     def __init__(self, cluster, stack, installer, version):
         self.installer, self.version = installer, version
         super().__init__(cluster, stack)
-        self.checks = True
+        self.checks = not installer.has_defaults
         self.lab.pool("moving", [cluster.plan.pool4(64, 1)], autoAssign=False)
         self.lab.l2("moving", ipAddressPools=["moving"])
         self.moving = stack.enter_context(self.service("moving", "moving", "everywhere"))
@@ -92,7 +108,8 @@ class SkewTestbed(FailoverTestbed):
                 return False
             places = [(pod["metadata"]["labels"]["component"], pod["spec"]["nodeName"]) for pod in pods]
             behind = {place for place, pod in zip(places, pods) if not self._is_current(pod)}
-            per_node = {(component, node.name) for component in ("speaker", "canary") for node in self.cluster.nodes}
+            components = ["speaker"] if self.installer.has_defaults else ["speaker", "canary"]
+            per_node = {(component, node.name) for component in components for node in self.cluster.nodes}
             return per_node <= set(places) and behind == {("speaker", node.name) for node in lagging}
 
         try:
@@ -201,6 +218,20 @@ def test_upgrade_and_rollback(testbed, builds):
         testbed.wait_nodes_pass()
     if new.name == "next":
         testbed.wait_plugin("status", lambda _, output: all(word in output for word in ("lan", "conflictPolicy", versions.NEXT_POLICY)), 30)
+
+
+@upgrades
+@pytest.mark.parametrize("method", [DefaultManifest, pytest.param(DefaultHelm, marks=chart.requires_helm())])
+def test_upgrade_and_rollback_with_default_settings(testbed, builds):
+    old, new = (build() for build in builds)
+    testbed.reset([testbed.graceful])
+    with testbed.undisturbed([*testbed.layer2, testbed.everywhere[0], testbed.graceful, testbed.graceful_local]):
+        with testbed.rollout(testbed.installer.upgrade, new):
+            testbed.wait_nodes_pass()
+        assert all("--default-bypass=true" in pod["spec"]["containers"][0]["args"] for pod in testbed.cluster.pods(SYSTEM, component="speaker"))
+        with testbed.rollout(testbed.installer.roll_back, old):
+            testbed.wait_nodes_pass()
+        testbed.wait_nodes_pass()
 
 
 class ApiRequests(traffic.Worker):

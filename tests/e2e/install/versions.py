@@ -18,7 +18,7 @@ import yaml
 from tests.cluster.images import PROGRAMS, PROJECT, build_directory
 
 # Takes the place of the previous release until a tag exists.
-PINNED_COMMIT = "da10f384798fbdd3e3cce260c1cfd63af71f8616"
+PINNED_COMMIT = "ea21d55ef0c7056b76d9d6174e5227c0fb3ab0fe"
 DIRECTORY = PROJECT / "build/versions"
 
 
