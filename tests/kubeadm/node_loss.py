@@ -28,12 +28,14 @@ BGP_VIP = "203.0.113.1"
 ROLES = "VIP owner", "other worker", "control plane"
 WORKER_ROLES = "VIP owner", "other worker", "operator leader"
 
-# A way to avoid the pods of a dead node: its name in the results, the instructions, and the resulting speaker flag.
-Setting = collections.namedtuple("Setting", "name page heading flag")
-DATA_PLANE = Setting("data plane on", "how-to/data-plane", "Bypass pods on dead nodes", "--data-plane=true")
-MARK_PODS = Setting("markPodsNotReady", "how-to/dead-nodes", "Mark pods not ready", "--mark-pods-not-ready=true")
-NEITHER = Setting("data plane off", None, None, None)
-SETTINGS = {"dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": NEITHER}
+# A way to avoid the pods of a dead node: its name in the results, the value of dataPlane.enabled, and the resulting speaker flags.
+Setting = collections.namedtuple("Setting", "name data_plane flags")
+DEFAULT = Setting("default settings", None, {"--default-bypass=true"})
+DATA_PLANE = Setting("data plane on", True, {"--data-plane=true"})
+MARK_PODS = Setting("markPodsNotReady", False, {"--mark-pods-not-ready=true"})
+NEITHER = Setting("data plane off", False, set())
+SETTINGS = {"default": DEFAULT, "dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": NEITHER}
+FLAGS = {flag for setting in SETTINGS.values() for flag in setting.flags}
 
 # A failed connection leaves a conntrack entry that sends its source port to the dead pod for another 120 s. The kernel
 # reuses ports at random, so each path takes its ports in turn from a range that nothing else uses.
@@ -106,12 +108,12 @@ def disable_data_plane(admin):
 def install(admin, setting):
     cluster = admin.cluster
     admin.follow("how-to/manifest", "Install with the manifest")
-    if setting is not DATA_PLANE:
-        disable_data_plane(admin)
-    if setting is not NEITHER:
-        admin.follow(setting.page, setting.heading)
-        admin.wait(lambda: sum(setting.flag in pod["spec"]["containers"][0]["args"]
-                               for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
+    cluster.kubectl("-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge", "-p",
+                    json.dumps({"spec": {"dataPlane": {"enabled": setting.data_plane}}}))
+    if setting is MARK_PODS:
+        admin.follow("how-to/dead-nodes", "Mark pods not ready")
+    admin.wait(lambda: sum(FLAGS.intersection(pod["spec"]["containers"][0]["args"]) == setting.flags
+                           for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
     cluster.apply(WEB, docs.yaml_example("how-to/manifest", "Create an address pool"),
                   docs.yaml_example("how-to/bgp", "Peer with a router"))
     for name, vip, ranges in ("web", L2_VIP, [f"{cluster.client().ip4}/32"]), ("routed", BGP_VIP, []):

@@ -102,6 +102,9 @@ def assert_confined(cluster):
         if component == "speaker":
             helper = node.shell(f"cat /proc/$(pgrep -P {pid} -f 'metallb-helper sockets')/status")
             assert sandbox.capabilities(helper) == sandbox.NET_RAW
+            if "--default-bypass=true" in pod["spec"]["containers"][0]["args"]:
+                helper = node.shell(f"cat /proc/$(pgrep -P {pid} -f 'metallb-helper bypass')/status")
+                assert sandbox.capabilities(helper) == sandbox.NET_ADMIN
         assert status["NoNewPrivs"] == "1" and int(status["Seccomp_filters"]) >= 2, "the runtime's filter and our own"
         assert re.search(r"^Max core file size +0 +0 ", text, re.MULTILINE)
         assert status["Owner"] == "0", f"{component} is dumpable"
@@ -536,7 +539,7 @@ def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
         admin.cluster.kubectl("-n", argocd.NAMESPACE, "patch", "application", "metallb", "--type=merge", "-p", patch)
 
     values = yaml.safe_load(docs.yaml_example(GITOPS, "Add the chart"))
-    del values["dataPlane"]  # Its rules would outlive the test.
+    values.pop("dataPlane", None)  # Its rules would outlive the test.
     install_with_argo_cd(admin, argo, values)
     options = "argocd.argoproj.io/sync-options"
     admin.cluster.apply({"apiVersion": "metallb.io/v1beta1", "kind": "BFDProfile",
@@ -593,12 +596,12 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
 
 @pytest.mark.full
 def test_node_loss(admin):
-    """With the data plane enabled, requests succeed again within 1 s after any node is powered off.
+    """With default settings, requests succeed again within 1 s after any node is powered off.
 
     This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts until
     Kubernetes marks the node NotReady.
     """
-    with node_loss.prepared(admin, node_loss.DATA_PLANE) as router:
+    with node_loss.prepared(admin, node_loss.DEFAULT) as router:
         for role in node_loss.ROLES:
             with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, timeout=1) as blocked:
                 results = node_loss.power_off(admin, router, role, until_caught_up=role == node_loss.ROLES[0])

@@ -321,7 +321,7 @@ FAULTS = [
     Fault("bystander changes its IP", ip_change, "node IP", on_bystander=True),
 ]
 
-# Only the data plane can bypass the pods on the broken node.
+# Only the bypass avoids the pods on the broken node.
 DATA_PLANE_FAULTS = [
     Fault("cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, checks=True),
     Fault("bystander is cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, on_bystander=True, checks=True),

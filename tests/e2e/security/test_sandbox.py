@@ -13,6 +13,7 @@ from tests.cluster import Cluster
 from tests.cluster.images import PROGRAMS, helper_images, host_image
 from tests.cluster.procs import wait_until
 from tests.e2e.data_plane.dataplane import pings, set_data_plane
+from tests.e2e.install.metallb_resource import patch, wait_available
 from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
 from tests.e2e.static_mode.static_lab import TIMEOUT, VIPS, StaticLab, connect, get
 from tests.support import crashes
@@ -95,6 +96,17 @@ def test_speaker_restarts_when_a_helper_dies(lab, role):
     wait_installed(lab.cluster)
     lab.wait_served(lab.vip)
     assert lab.wait_single_owner(lab.vip) is owner
+
+
+@pytest.mark.parametrize("enabled, helper", [(None, {"bypass": NET_ADMIN}), (False, {})], ids=["unset", "false"])
+def test_helpers_without_the_full_data_plane(lab, enabled, helper):
+    patch(lab.cluster, {"dataPlane": {"enabled": enabled}})
+    try:
+        wait_available(lab.cluster, 120)
+        for node in lab.cluster.nodes:
+            assert capabilities_by_role(lab.speaker(node.name)["pid"]) == {"speaker": 0, "sockets": NET_RAW, **helper}
+    finally:
+        set_data_plane(lab.cluster, True)
 
 
 @pytest.fixture
