@@ -77,7 +77,7 @@ def test_way_back_removes_an_active_bypass(cluster, tmp_path, tool):
         site.wait_for(OURS)
         assert not site.rules_and_links()
         # The kubelets still reach the API server, so the victim's pods remain endpoints.
-        with cni.rules(survivor.ns, "input", f"ip saddr {victim.plan.ip4} drop"):
+        with cni.rules(survivor.ns, "ingress device eth0", f"ether saddr {victim.mac} drop", family="netdev"):
             cluster.wait_for(lambda: bypasses(survivor), 60, "the bypass")
             admin.roll_back(None)
             cluster.wait_for(lambda: len(site.nodes_with(THEIRS)) == 2, 180, "MetalLB's speakers")
