@@ -98,13 +98,6 @@ def prepared(admin, setting):
         yield router
 
 
-def disable_data_plane(admin):
-    """Turns off the default bypass, which would hide the effect of another setting."""
-    admin.cluster.api.patch("MetalLB", "metallb", {"spec": {"dataPlane": {"enabled": False}}}, SYSTEM)
-    admin.wait(lambda: sum("--default-bypass=true" not in pod["spec"]["containers"][0]["args"]
-                           for pod in admin.ready_speakers()) == len(admin.cluster.nodes), "speakers without the bypass")
-
-
 def install(admin, setting):
     cluster = admin.cluster
     admin.follow("how-to/manifest", "Install with the manifest")
