@@ -64,33 +64,12 @@ static void warn(const struct services *s, const char *key, const char *reason, 
 
 static const char *const protocol_names[] = {"layer2", "bgp"};
 
-/*
- * Appends the VIPs that this node announces with the protocol, as "a, b". Returns the number of
- * VIPs.
- */
-static size_t announced_list(const struct services *s, const struct announce_decision *d,
-			     enum announce_protocol protocol, struct buf *out)
-{
-	char ip[IP_STR_MAX];
-	size_t n = 0;
-
-	for (size_t i = 0; i < d->n_ips; i++)
-		if (services_is_effective(s->ctx, d, protocol, i))
-			buf_printf(out, "%s%s", n++ ? ", " : "", ip_format(&d->ips[i], ip));
-	return n;
-}
-
-/* Emits the nodeAssigned Event, with `reason` appended to the message. */
+/* Emits the nodeAssigned Event. Other controllers parse the message, so it is exactly MetalLB's. */
 static void assigned_event_emit(const struct services *s, const char *key,
-				const struct announce_decision *d, enum announce_protocol protocol,
-				const char *reason)
+				enum announce_protocol protocol)
 {
-	_cleanup_(buf_fini) struct buf ips = {0};
-	size_t n = announced_list(s, d, protocol, &ips);
-	bool all = n == 0 || n == d->n_ips;
-	_cleanup_free_ char *text = xasprintf(
-		"announcing from node \"%s\" with protocol \"%s\"%s%s%s", s->ctx->opt->node_name,
-		protocol_names[protocol], all ? "" : ": ", all ? "" : buf_str(&ips), reason);
+	_cleanup_free_ char *text = xasprintf("announcing from node \"%s\" with protocol \"%s\"",
+					      s->ctx->opt->node_name, protocol_names[protocol]);
 
 	outbox_event(s->ctx->outbox, API_SERVICE, key, false, "nodeAssigned", text);
 }
@@ -99,8 +78,11 @@ static void announced_log(const struct services *s, const char *key,
 			  const struct announce_decision *d, enum announce_protocol protocol)
 {
 	_cleanup_(buf_fini) struct buf ips = {0};
+	char ip[IP_STR_MAX];
 
-	announced_list(s, d, protocol, &ips);
+	for (size_t i = 0; i < d->n_ips; i++)
+		if (services_is_effective(s->ctx, d, protocol, i))
+			buf_printf(&ips, "%s%s", ips.len ? ", " : "", ip_format(&d->ips[i], ip));
 	outbox_log(s->ctx->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
 		   "service", key, "protocol", protocol_names[protocol], "ips", buf_str(&ips),
 		   NULL);
@@ -132,11 +114,7 @@ static void pending_event_emit(const struct services *s, const char *key,
 	for (size_t i = 0; !*from && i < applied->d.l2.n_ips; i++)
 		if (applied->d.l2.ips[i].reason == ANNOUNCE_YES)
 			from = vips_last_move(s->ctx->vips, &applied->d.ips[i], &cause);
-	_cleanup_free_ char *move =
-		xasprintf("; %s from node \"%s\": %s",
-			  *applied->pending_event ? "reclaimed" : "moved", from, cause);
-
-	assigned_event_emit(s, key, &applied->d, ANNOUNCE_LAYER2, *from ? move : "");
+	assigned_event_emit(s, key, ANNOUNCE_LAYER2);
 	outbox_annotate(s->ctx->outbox, cause, from);
 	free(applied->pending_event);
 	applied->pending_event = NULL;
@@ -189,7 +167,7 @@ static void report_announced(struct services *s, const char *key, struct applied
 	*n_reported = n;
 	announced_log(s, key, &applied->d, protocol);
 	if (protocol == ANNOUNCE_BGP)
-		assigned_event_emit(s, key, &applied->d, protocol, "");
+		assigned_event_emit(s, key, protocol);
 	else
 		assigned_event_schedule(s, key, applied, "", now);
 }

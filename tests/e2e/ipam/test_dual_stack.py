@@ -92,11 +92,11 @@ def test_different_nodes(lab):
     assert other in (two, three)
     lab.wait(lambda: len(statuses(lab)) == 2, 5, "two status objects")
     uids = {item["metadata"]["uid"] for item in statuses(lab)}
-    for node, address in ((one, v4), (other, v6)):
+    for node in (one, other):
         (event,) = lab.wait(lambda n=node.name: [e for e in lab.events("web", "nodeAssigned") if n in e["message"]], 5,
                             f"the Event of {node.name}")
         assert event["source"]["host"] == node.name
-        assert event["message"].endswith(f'with protocol "layer2": {address}')
+        assert event["message"] == f'announcing from node "{node.name}" with protocol "layer2"'
     lab.api.patch("Service", "web", {"metadata": {"labels": {"looked": "at"}}}, lab.namespace)
     time.sleep(3)
     assert {item["metadata"]["uid"] for item in statuses(lab)} == uids

@@ -2,18 +2,31 @@
 """A Service's Events record each move of its VIP, with the old node, the new node and the reason."""
 
 import json
+import shlex
 import time
 
 from tests.e2e.bgp.bgp_lab import replace_speaker
 from tests.e2e.cli.plugin import why
 from tests.e2e.lab import SYSTEM
 from tests.e2e.layer2.announcements import announce_service, label_node
+from tests.kubeadm import docs
 
 
 def moves(lab):
-    """Returns the messages of the nodeAssigned Events, in kubectl's order."""
+    """Returns the nodeAssigned Events in kubectl's order, as their messages followed by their annotations."""
     events = sorted(lab.events("web", "nodeAssigned"), key=lambda e: (e["lastTimestamp"], int(e["metadata"]["resourceVersion"])))
-    return [e["message"] for e in events]
+    found = []
+    for event in events:
+        # Floating IP controllers match MetalLB's whole sentence.
+        assert event["message"] == f'announcing from node "{event["source"]["host"]}" with protocol "layer2"'
+        notes = event["metadata"]["annotations"]
+        found.append(f'{event["message"]}; moved from node "{notes["metallb.io/previous-node"]}": {notes["metallb.io/cause"]}')
+    return found
+
+
+def count(lab):
+    """Returns how often nodeAssigned was emitted. A node repeats its Event by updating it."""
+    return sum(event["count"] for event in lab.events("web", "nodeAssigned"))
 
 
 def last_contains(lab, *words):
@@ -40,13 +53,13 @@ def test_move_by_exclude_label_and_reelection(lab):
     replace_speaker(lab.cluster, owner)  # a recent restart must not be given as the reason
     lab.wait(lambda: status_nodes(lab) == {owner.name}, 20, "the owner in the status")
     time.sleep(1)
-    before = len(moves(lab))
+    before = count(lab)
     label_node(lab, owner.name, "")
     try:
         found = wait_last(lab, 10, f'moved from node "{owner.name}"', "the node has the label")
         other = lab.wait_single_owner(address)
         assert other != owner and f'announcing from node "{other.name}"' in found[-1]
-        assert len(found) == before + 1
+        assert count(lab) == before + 1
 
         def reported():
             return json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)["reported"]["announcedBy"]
@@ -56,8 +69,11 @@ def test_move_by_exclude_label_and_reelection(lab):
     finally:
         label_node(lab, owner.name, None)
     lab.reelect("web")
-    found = wait_last(lab, 20, f'announcing from node "{owner.name}"', f'moved from node "{other.name}"')
-    assert len(found) == before + 2
+    wait_last(lab, 20, f'announcing from node "{owner.name}"', f'moved from node "{other.name}"')
+    assert count(lab) == before + 2
+    line = docs.commands("how-to/inspect", "Find out why a VIP moved")[0]
+    printed = lab.cluster.kubectl("-n", lab.namespace, *shlex.split(line)[1:])
+    assert printed.splitlines()[-1].split()[1:3] == [owner.name, other.name], printed
 
 
 def test_rejoining_node_emits_no_event(lab):
