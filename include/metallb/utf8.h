@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * UTF-8 validation (RFC 3629). No I/O.
+ * Validates, trims and escapes UTF-8 (RFC 3629). No I/O.
  */
 #ifndef METALLB_UTF8_H
 #define METALLB_UTF8_H
@@ -8,9 +8,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct buf;
+
 /*
  * Returns the length in bytes of the first character of `s` (n > 0 bytes), or 0 if it is invalid.
  */
 size_t utf8_len(const uint8_t *s, size_t n);
+/* Like utf8_len(), and sets *c to the code point if the character is valid. */
+size_t utf8_decode(const char *s, size_t n, unsigned *c);
+/*
+ * Advances *s over the leading whitespace of n bytes, and returns the length without the trailing
+ * whitespace. As in Go's strings.TrimSpace(), whitespace is Unicode's property White_Space.
+ */
+size_t utf8_trim(const char **s, size_t n);
+/*
+ * Appends n bytes of text, with an escape sequence such as \u00a0 for each character that is not
+ * printable ASCII. Backslashes are kept, so escaping is idempotent.
+ */
+void utf8_escape(const char *s, size_t n, struct buf *out);
 
 #endif

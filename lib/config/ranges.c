@@ -7,24 +7,15 @@
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/utf8.h"
 
 /* Maximum number of input bytes quoted in an error message. */
 #define QUOTE_MAX 100
 
-static bool is_space(char c)
-{
-	return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
 /* Parses an IP address, ignoring surrounding whitespace. */
 static bool parse_bound(const char *s, size_t n, struct ip *out)
 {
-	while (n > 0 && is_space(*s)) {
-		s++;
-		n--;
-	}
-	while (n > 0 && is_space(s[n - 1]))
-		n--;
+	n = utf8_trim(&s, n);
 	return ip_parse_n(s, n, out);
 }
 

@@ -3,8 +3,11 @@
  * Collects the errors and warnings of config_build().
  */
 #include <stdarg.h>
+#include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/buf.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
 #define WARNINGS_MAX 100 /* consecutive warnings per object */
@@ -13,13 +16,15 @@ static void add(struct build *b, const struct api_object *obj, const char *field
 		enum finding_severity severity, bool metallb, const char *fmt, va_list ap)
 {
 	_cleanup_free_ char *text = xvasprintf(fmt, ap);
+	_cleanup_(buf_fini) struct buf visible = {0};
 	struct rounds *r = b->rounds;
 
+	utf8_escape(text, strlen(text), &visible);
 	ARRAY_GROW(r->findings, r->n_findings, r->cap_findings);
 	r->findings[r->n_findings++] = (struct config_finding){
 		.obj = obj,
 		.field = arena_strdup(r->report->arena, field),
-		.message = arena_strdup(r->report->arena, text),
+		.message = arena_strdup(r->report->arena, buf_str(&visible)),
 		.severity = severity,
 		.effect = severity == FINDING_WARNING ? EFFECT_NONE : EFFECT_SKIPPED,
 		.metallb = metallb,

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/buf.h"
+#include "metallb/utf8.h"
 
 const char *request_annotation(const struct service *svc, const char *stable_key)
 {
@@ -55,17 +56,13 @@ static bool parse_list(const char *text, struct alloc_ips *out, struct err *err)
 		return err_set(err, "annotation %s is longer than %u bytes", ANNOTATION_IPS,
 			       REQUEST_IPS_TEXT_MAX);
 	for (const char *p = text;; p++) {
-		size_t n = strcspn(p, ","), skip = strspn(p, " \t\n\r\v\f");
-		size_t len = n;
+		const char *item = p;
+		size_t n = strcspn(p, ","), len = utf8_trim(&item, n);
 		struct ip ip;
 
-		if (skip > n)
-			skip = n;
-		while (len > skip && strchr(" \t\n\r\v\f", p[len - 1]))
-			len--;
-		if (!ip_parse_n(p + skip, len - skip, &ip))
+		if (!ip_parse_n(item, len, &ip))
 			return err_set(err, "annotation %s: \"%.*s\" is not an IP address",
-				       ANNOTATION_IPS, (int)(len - skip), p + skip);
+				       ANNOTATION_IPS, (int)len, item);
 		if (ips.n == ALLOC_IPS_MAX)
 			return err_set(err, "annotation %s: more than %d addresses", ANNOTATION_IPS,
 				       ALLOC_IPS_MAX);

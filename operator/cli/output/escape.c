@@ -14,31 +14,15 @@ static bool is_control(unsigned c)
 	       (c >= 0x2066 && c <= 0x2069);
 }
 
-/* Decodes the character at the start of `text`. Returns its length, or 0 for invalid UTF-8. */
-static size_t decode(const char *text, size_t len, unsigned *c)
-{
-	const uint8_t *s = (const uint8_t *)text;
-	size_t n = utf8_len(s, len);
-
-	*c = n > 1 ? s[0] & (0x7fu >> n) : s[0];
-	for (size_t i = 1; i < n; i++)
-		*c = *c << 6 | (s[i] & 0x3fu);
-	return n;
-}
-
 static void escape(const char *text, size_t len, bool prose, struct buf *out)
 {
 	for (size_t at = 0; at < len;) {
 		unsigned c;
-		size_t n = decode(text + at, len - at, &c);
+		size_t n = utf8_decode(text + at, len - at, &c);
 		bool is_padding = c == ' ' && (at == 0 || text[at - 1] == ' ');
 
-		if (n == 0)
-			buf_add_str(out, "\\ufffd");
-		else if (c == '\n')
-			buf_add_str(out, "\\n");
-		else if (is_control(c) || (prose && c > '~'))
-			buf_printf(out, c > 0xffff ? "\\U%08x" : "\\u%04x", c);
+		if (n == 0 || is_control(c) || (prose && c > '~'))
+			utf8_escape(text + at, n ? n : 1, out);
 		else if (!prose || !is_padding)
 			buf_add(out, text + at, n);
 		at += n ? n : 1;

@@ -10,6 +10,7 @@
 
 #include "metallb/arena.h"
 #include "metallb/json.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 #include "operator/webhook/admission/review.h"
@@ -22,18 +23,22 @@ void admit_result_fini(struct admit_result *res)
 	res->n_warnings = 0;
 }
 
-/* Truncates a message, which can quote arbitrarily long values from the object. */
-static void truncate_message(struct buf *text, size_t start)
+/* Appends a message, which can quote invisible characters and long values from the object. */
+__attribute__((format(printf, 2, 0))) static void add_message(struct buf *out, const char *fmt,
+							      va_list ap)
 {
-	if (text->len - start <= ADMIT_REASON_MAX)
+	_cleanup_free_ char *text = xvasprintf(fmt, ap);
+	size_t start = out->len;
+
+	utf8_escape(text, strlen(text), out);
+	if (out->len - start <= ADMIT_REASON_MAX)
 		return;
-	buf_truncate(text, start + ADMIT_REASON_MAX);
-	buf_add_str(text, "...");
+	buf_truncate(out, start + ADMIT_REASON_MAX);
+	buf_add_str(out, "...");
 }
 
 bool admit_deny(struct admit_result *res, int code, const char *fmt, ...)
 {
-	size_t start;
 	va_list ap;
 
 	if (res->allowed)
@@ -44,11 +49,9 @@ bool admit_deny(struct admit_result *res, int code, const char *fmt, ...)
 	if (res->n_reasons == ADMIT_FINDINGS_MAX)
 		return false;
 	res->n_reasons++;
-	start = res->message.len;
 	va_start(ap, fmt);
-	buf_vprintf(&res->message, fmt, ap);
+	add_message(&res->message, fmt, ap);
 	va_end(ap);
-	truncate_message(&res->message, start);
 	return false;
 }
 
@@ -60,9 +63,8 @@ void admit_warn(struct admit_result *res, const char *fmt, ...)
 	if (res->n_warnings == ADMIT_WARNINGS_MAX)
 		return;
 	va_start(ap, fmt);
-	buf_vprintf(&text, fmt, ap);
+	add_message(&text, fmt, ap);
 	va_end(ap);
-	truncate_message(&text, 0);
 	res->warnings[res->n_warnings++] = buf_steal(&text);
 }
 

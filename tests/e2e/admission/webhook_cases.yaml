@@ -86,6 +86,11 @@
   bad: {addresses: [192.0.2.0/-1]}
   good: {addresses: [192.0.2.0/24]}
   message: 'has an invalid start IP'
+- id: pool-invisible-character
+  kind: IPAddressPool
+  bad: {addresses: ["192.0.2.1\u200b-192.0.2.9"]}
+  good: {addresses: ["192.0.2.1\u00a0-\u00a0192.0.2.9"]}
+  message: 'u200b-192.0.2.9" has an invalid start IP'
 - id: pool-netmask
   kind: IPAddressPool
   bad: {addresses: [192.0.2.0/255.255.255.0]}

@@ -18,10 +18,23 @@ objects:
   pool c: {addresses: ["10.0.2.1-10.0.2.2\x0e"]}
   pool d: {addresses: [" - "]}
   pool e: {addresses: ["10.0.3.1- "]}
-findings: "error pool b spec.addresses[0] \"\b10.0.1.1-10.0.1.2\" has an invalid start IP\n\
-  error pool c spec.addresses[0] \"10.0.2.1-10.0.2.2\x0e\" has an invalid end IP; write both IPs in full\n\
+findings: "error pool b spec.addresses[0] \"\\u000810.0.1.1-10.0.1.2\" has an invalid start IP\n\
+  error pool c spec.addresses[0] \"10.0.2.1-10.0.2.2\\u000e\" has an invalid end IP; write both IPs in full\n\
   error pool d spec.addresses[0] \" - \" has an invalid start IP\n\
   error pool e spec.addresses[0] \"10.0.3.1- \" has an invalid end IP; write both IPs in full\n"
+config: |
+  pool a ranges=10.0.0.1-10.0.0.2
+---
+name: Unicode spaces and invisible characters
+objects:
+  pool a: {addresses: ["\u202f10.0.0.1\u00a0-\u200a\u3000 10.0.0.2\u0085"]}
+  pool b: {addresses: ["10.0.1.1-\u200b10.0.1.2"]}
+  pool c: {addresses: ["10.0.2.1\u201310.0.2.2"]}
+  pool d: {addresses: ["10.0.3.0/24\u00a0"]}
+findings: |
+  error pool b spec.addresses[0] "10.0.1.1-\u200b10.0.1.2" has an invalid end IP; write both IPs in full
+  error pool c spec.addresses[0] "10.0.2.1\u201310.0.2.2" is neither a CIDR nor an IP range
+  error pool d spec.addresses[0] "10.0.3.0/24\u00a0" is neither a CIDR nor an IP range
 config: |
   pool a ranges=10.0.0.1-10.0.0.2
 ---
