@@ -184,7 +184,7 @@ static const struct field checks_fields[] = {
 static const struct shape checks_shape = SHAPE(checks_fields, char);
 
 static const struct field health_fields[] = {
-	{"node", FT_STRING, FF_SKIP},
+	{"node", FT_STRING, 0, STATE(node)},
 	{"state", FT_STRING, FF_SKIP},
 	{"lastTransitionTime", FT_TIME, FF_SKIP | FF_DATETIME},
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},

@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "metallb/buf.h"
 #include "metallb/hash.h"
@@ -460,7 +461,16 @@ const char *allocator_pool_of(const struct allocator *a, const struct ip *ip)
 
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip)
 {
-	return node_ips_find(&a->nodes, ip);
+	const struct network_ip *entry = network_ips_find(&a->network, ip);
+
+	return entry ? entry->node : NULL;
+}
+
+bool allocator_cannot_work(const struct allocator *a, const struct ip *ip)
+{
+	const struct network_ip *entry = network_ips_find(&a->network, ip);
+
+	return entry && entry->role != NETWORK_NODE;
 }
 
 /* ---- counters ---- */
@@ -470,15 +480,37 @@ size_t allocator_n_pools(const struct allocator *a)
 	return a->n_pools;
 }
 
+void allocator_list_unusable(const struct allocator *a, const struct pool *p, unsigned fam,
+			     struct network_ips *out)
+{
+	for (size_t i = 0; i < p->cfg->n_ranges; i++) {
+		size_t first,
+			n = network_ips_within(&a->unusable, &p->cfg->ranges[i].range, &first);
+
+		for (size_t k = first; k < first + n; k++) {
+			const struct network_ip *e = &a->unusable.items[k];
+
+			if (fam_of(&e->ip) == fam && !pool_is_buggy(p, &e->ip) &&
+			    !pool_is_avoided(p, &e->ip) &&
+			    allocator_usage(a, &e->ip) != USAGE_IN_USE)
+				network_ips_add(out, &e->ip, e->role, NULL);
+		}
+	}
+}
+
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out)
 {
 	const struct pool *p = &a->pools[pool];
 
 	out->pool = p->cfg->name;
 	for (unsigned f = 0; f < FAM_COUNT; f++) {
-		out->capacity[f] = p->capacity[f];
+		_cleanup_(network_ips_fini) struct network_ips unusable = {0};
+
+		if (p->capacity[f] != INT64_MAX)
+			allocator_list_unusable(a, p, f, &unusable);
+		out->capacity[f] = p->capacity[f] - (int64_t)unusable.n;
 		out->in_use[f] = p->in_use[f];
-		out->available[f] = pool_available(p, f);
+		out->available[f] = MAX(pool_available(p, f) - (int64_t)unusable.n, 0);
 	}
 }
 
@@ -494,7 +526,7 @@ struct allocator *allocator_free(struct allocator *a)
 	if (!a)
 		return NULL;
 	allocator_set_config(a, NULL); /* releases all allocations */
-	allocator_set_nodes(a, NULL, NULL, 0);
+	network_ips_fini(&a->network);
 	assert(table_count(&a->allocations) == 0 && table_count(&a->addresses) == 0);
 	assert(table_count(&a->sharing_groups) == 0);
 	allocator_free_pools(a);

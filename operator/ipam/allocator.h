@@ -104,25 +104,33 @@ struct allocator *allocator_free(struct allocator *a);
  * borrowed until the next call; NULL means no pools.
  */
 void allocator_set_config(struct allocator *a, const struct config *cfg);
-/* Replaces the node IPs. ips and names are parallel arrays in any order, and are copied. */
-void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *const *names,
-			 size_t n);
+/*
+ * Replaces the IPs of the nodes' network, and takes over *ips, which need not be sorted. Automatic
+ * allocation skips them, except for an entry of spec.addresses that consists of node IPs. Existing
+ * allocations stay. Returns whether the IPs have changed.
+ */
+bool allocator_set_network(struct allocator *a, struct network_ips *ips);
+/* Returns whether ip is a gateway or a broadcast address, so that it cannot work as a VIP. */
+bool allocator_cannot_work(const struct allocator *a, const struct ip *ip);
 /* Returns the name of the node with this IP, or NULL. */
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 
 /* Allocates exactly these IPs to svc, replacing its previous allocation. */
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_source source, struct err *err);
+/* The start of the error if no pool has an IP. The rest of that error quotes no tenant. */
+#define ALLOC_NO_IPS "no available IPs"
 /* Selects and allocates IPs for svc. *out lists IPv4 before IPv6. */
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 			const struct alloc_constraints *constraints, struct alloc_ips *out,
 			struct err *err);
 /*
- * Gives a Service that has one IP a second IP, of the other IP family and from the same pool. *out
- * receives both IPs.
+ * Gives a Service that has one IP a second IP, of the other IP family and from the same pool. With
+ * ALLOC_REQUIRE_DUAL, falls back to the other eligible pools. *out receives both IPs.
  */
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
-			  struct alloc_ips *out, struct err *err);
+			  const struct alloc_constraints *constraints, struct alloc_ips *out,
+			  struct err *err);
 /* Releases the Service's allocation, if any, but keeps the Service's claims. */
 void allocator_release(struct allocator *a, const char *key);
 /*
@@ -182,7 +190,10 @@ bool allocator_find(const struct allocator *a, const char *key, struct alloc_inf
 const char *allocator_pool_of(const struct allocator *a, const struct ip *ip);
 
 size_t allocator_n_pools(const struct allocator *a);
-/* Gets the IP counts of a pool. `pool` is an index below allocator_n_pools(). */
+/*
+ * Gets the IP counts of a pool. `pool` is an index below allocator_n_pools(). A free IP that
+ * automatic allocation skips counts neither as capacity nor as available.
+ */
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out);
 
 /* Why a pool has no IP for a Service. A later value is closer to success. */

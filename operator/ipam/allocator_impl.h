@@ -54,18 +54,19 @@ struct pool_list {
 };
 
 struct allocator {
-	struct pool *pools;     /* sorted by name */
-	struct pool *unclaimed; /* like `pools`, without node IPs and Services' previous IPs */
+	struct pool *pools;     /* sorted by name; without the IPs in `unusable` */
+	struct pool *unclaimed; /* like `pools`, without `network` and Services' previous IPs */
 	size_t n_pools;
 	struct range_entry *range_index;
 	size_t n_ranges;
 	struct pool_list generic;  /* autoAssign, no serviceAllocation; by name */
 	struct pool_list selector; /* autoAssign, serviceAllocation without namespaces */
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
-	struct node_ips nodes;
-	struct table allocations;              /* key -> allocation */
-	struct table addresses;                /* bytes of struct ip -> address */
-	struct table sharing_groups;           /* sharing key -> sharing_group */
+	struct network_ips network;
+	struct network_ips unusable; /* the part of `network` in pools that is never chosen */
+	struct table allocations;    /* key -> allocation */
+	struct table addresses;      /* bytes of struct ip -> address */
+	struct table sharing_groups; /* sharing key -> sharing_group */
 	struct table claims[CLAIM_KIND_COUNT]; /* key -> ip_claim_set */
 	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };
@@ -99,6 +100,12 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 /* Records an allocation that the caller has validated, replacing the Service's previous one. */
 void allocator_commit(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips);
+/*
+ * Appends the pool's IPs of one family that are free, but are in a->unusable. They are in the order
+ * of spec.addresses.
+ */
+void allocator_list_unusable(const struct allocator *a, const struct pool *p, unsigned fam,
+			     struct network_ips *out);
 /* Frees the pools and their indexes, but not the allocations. */
 void allocator_free_pools(struct allocator *a);
 

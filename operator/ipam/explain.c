@@ -9,7 +9,8 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-#define SUFFIX_MAX 40 /* bytes reserved for the suffix "; and N more pools" */
+#define SUFFIX_MAX         40 /* bytes reserved for the suffix "; and N more pools" */
+#define UNUSABLE_NAMED_MAX 6  /* per pool and family, so that a pool fits into an Event */
 
 static void explain_selection(const struct pool *p, const struct alloc_service *svc,
 			      struct buf *out)
@@ -41,6 +42,26 @@ static bool explain_sharing(const struct allocator *a, const struct pool *p,
 	return false;
 }
 
+/* Appends the free IPs that automatic allocation skips. Of the node IPs, it names only one. */
+static void explain_unusable(const struct allocator *a, const struct pool *p, unsigned fam,
+			     struct buf *out)
+{
+	_cleanup_(network_ips_fini) struct network_ips unusable = {0};
+	size_t n_named = 0, n_nodes = 0;
+
+	allocator_list_unusable(a, p, fam, &unusable);
+	for (size_t i = 0; i < unusable.n && n_named < UNUSABLE_NAMED_MAX; i++) {
+		if (unusable.items[i].role == NETWORK_NODE && n_nodes++ > 0)
+			continue;
+		buf_add_str(out, n_named++ ? ", " : " (skipped: ");
+		network_ip_describe(&unusable.items[i], out);
+	}
+	if (n_named < unusable.n)
+		buf_printf(out, ", and %zu more", unusable.n - n_named);
+	if (n_named > 0)
+		buf_add_str(out, ")");
+}
+
 static enum alloc_obstacle explain_family(struct allocator *a, struct pool *p,
 					  const struct alloc_service *svc, unsigned fam,
 					  struct buf *out)
@@ -54,6 +75,7 @@ static enum alloc_obstacle explain_family(struct allocator *a, struct pool *p,
 	}
 	buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam], p->capacity[fam],
 		   fam_name(fam));
+	explain_unusable(a, p, fam, out);
 	if (explain_sharing(a, p, svc, fam, out))
 		return ALLOC_NOT_SHAREABLE;
 	return allocator_explain_claims(a, p, svc, fam, out) ? ALLOC_EXTERNAL_IPS : ALLOC_EXHAUSTED;

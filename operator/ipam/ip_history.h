@@ -9,14 +9,15 @@
  *
  * In the text form, each verified set but the current one is followed by its tenure:
  * "IPs in order of preference: 192.0.2.1, 2001:db8::1 (from 2026-01-01T00:00:00Z to
- * 2026-02-01T00:00:00Z); 192.0.2.9". No I/O.
+ * 2026-02-01T00:00:00Z); 192.0.2.9". After a tenure, " in pool NAME" can follow. No I/O.
  */
 #ifndef OPERATOR_IP_HISTORY_H
 #define OPERATOR_IP_HISTORY_H
 
 #include "operator/ipam/allocator.h"
 
-#define IP_HISTORY_MAX 8
+#define IP_HISTORY_MAX      8
+#define IP_HISTORY_POOL_MAX 254 /* bytes of a pool name, including the NUL */
 
 /* When a Service had an IP: wall clock, in whole seconds. All zero if unknown. */
 struct ip_tenure {
@@ -31,6 +32,8 @@ static inline bool ip_tenure_is_known(struct ip_tenure t)
 struct ip_history {
 	struct alloc_ips entries[IP_HISTORY_MAX];
 	struct ip_tenure tenures[IP_HISTORY_MAX]; /* parallel to entries */
+	/* The pool with autoAssign: false whose edit took each entry away, or "". */
+	char pools[IP_HISTORY_MAX][IP_HISTORY_POOL_MAX];
 	size_t n;
 };
 
@@ -44,10 +47,13 @@ void ip_history_format(const struct ip_history *h, struct buf *out);
 /* Returns the index of the entry with exactly these IPs, or h->n. */
 size_t ip_history_find(const struct ip_history *h, const struct alloc_ips *ips);
 /*
- * Sets when the Service had `ips`, adding an entry if the set is new and not empty. A full
- * history drops its middle entry.
+ * Sets when the Service had `ips`, adding an entry if the set is new and not empty. Clears the
+ * entry's pool. A full history drops its middle entry.
  */
 void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip_tenure tenure);
+/* Sets the pool of the entry with these IPs, if there is one, to the `len` bytes at `name`. */
+void ip_history_set_pool(struct ip_history *h, const struct alloc_ips *ips, const char *name,
+			 size_t len);
 /*
  * Returns the most recent period in which the Service had ip, or all zeros if unknown. h may be
  * NULL.

@@ -2,7 +2,7 @@
 /*
  * Finds free IPs in a pool. IPs in use are stored as runs of consecutive addresses (runs.h), and
  * each run is extended over any excluded IPs that follow it (x.y.z.0, x.y.z.255, avoidAddresses,
- * node IPs). The search thus skips an exhausted block in one step, and an unused pool needs no
+ * network.h). The search thus skips an exhausted block in one step, and an unused pool needs no
  * runs.
  */
 #include "operator/ipam/pool.h"
@@ -123,9 +123,9 @@ static bool is_huge(const struct ip_range *r)
 	return IP_BITS(r->first.family) - range_min_prefix_len(r) >= CAPACITY_BITS_MAX;
 }
 
-void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes)
+void pool_init(struct pool *p, const struct config_pool *cfg, const struct network_ips *skipped)
 {
-	*p = (struct pool){.cfg = cfg, .nodes = nodes};
+	*p = (struct pool){.cfg = cfg, .skipped = skipped};
 	runs_init(&p->used);
 	load_avoid(p);
 	for (size_t i = 0; i < cfg->n_ranges; i++) {
@@ -165,14 +165,6 @@ bool pool_is_avoided(const struct pool *p, const struct ip *ip)
 	return i < p->n_avoid && ip_cmp(&p->avoid[i].first, ip) <= 0;
 }
 
-const char *node_ips_find(const struct node_ips *nodes, const struct ip *ip)
-{
-	const struct ip *found =
-		nodes->n > 0 ? bsearch(ip, nodes->items, nodes->n, sizeof(*ip), ip_item_cmp) : NULL;
-
-	return found ? nodes->names[found - nodes->items] : NULL;
-}
-
 /* Reports whether ip is excluded. If so, *last is the end of the excluded segment. */
 static bool excluded_until(const struct pool *p, const struct ip *ip, struct ip *last)
 {
@@ -183,7 +175,7 @@ static bool excluded_until(const struct pool *p, const struct ip *ip, struct ip 
 		return true;
 	}
 	*last = *ip;
-	return pool_is_buggy(p, ip) || node_ips_find(p->nodes, ip);
+	return pool_is_buggy(p, ip) || network_ips_find(p->skipped, ip);
 }
 
 /* Reports whether every IP in the range is excluded. */

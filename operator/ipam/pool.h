@@ -7,6 +7,7 @@
 #define OPERATOR_POOL_H
 
 #include "metallb/config.h"
+#include "operator/ipam/network.h"
 #include "operator/ipam/runs.h"
 
 /* Index into per-family arrays. */
@@ -23,16 +24,9 @@ static inline const char *fam_name(unsigned fam)
 	return fam == FAM_V4 ? "IPv4" : "IPv6";
 }
 
-/* Node IPs, which are allocated last. Sorted and unique. */
-struct node_ips {
-	struct ip *items;
-	const char **names; /* node names, parallel to items */
-	size_t n;
-};
-
 struct pool {
 	const struct config_pool *cfg;
-	const struct node_ips *nodes;
+	const struct network_ips *skipped;
 	struct runs used;       /* IPs in use, plus adjacent excluded IPs */
 	struct ip_range *avoid; /* sorted, merged */
 	size_t n_avoid;
@@ -42,8 +36,8 @@ struct pool {
 	bool has_family[FAM_COUNT];         /* The pool has a range of this family. */
 };
 
-/* Initializes an unused pool that excludes `nodes`. cfg and nodes are borrowed. */
-void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes);
+/* Initializes an unused pool that excludes the sorted list `skipped`. Borrows both arguments. */
+void pool_init(struct pool *p, const struct config_pool *cfg, const struct network_ips *skipped);
 void pool_fini(struct pool *p);
 /* Marks a free IP as in use. */
 void pool_mark_used(struct pool *p, const struct ip *ip);
@@ -59,7 +53,5 @@ bool pool_lowest_in_range(const struct pool *p, size_t range, struct ip *out);
 bool pool_lowest(struct pool *p, unsigned fam, struct ip *out);
 /* Returns the capacity minus the IPs in use, and at least 0. */
 int64_t pool_available(const struct pool *p, unsigned fam);
-/* Returns the name (borrowed) of the node with this IP, or NULL. */
-const char *node_ips_find(const struct node_ips *nodes, const struct ip *ip);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Applies a new configuration or new node IPs to the allocator: rebuilds the pools and their
+ * Applies a new configuration or network to the allocator: rebuilds the pools and their
  * indexes, and retains the allocations that are still within a pool.
  */
 #include <assert.h>
@@ -30,6 +30,7 @@ void allocator_free_pools(struct allocator *a)
 		pool_fini(&a->pools[i]);
 		pool_fini(&a->unclaimed[i]);
 	}
+	network_ips_fini(&a->unusable);
 	free(a->unclaimed);
 	free(a->pools);
 	free(a->range_index);
@@ -69,10 +70,28 @@ static void index_pool(struct allocator *a, struct pool *p)
 
 static void init_pool(struct allocator *a, size_t i, const struct config_pool *cfg)
 {
-	static const struct node_ips none;
+	pool_init(&a->pools[i], cfg, &a->unusable);
+	pool_init(&a->unclaimed[i], cfg, &a->network);
+}
 
-	pool_init(&a->pools[i], cfg, &none);
-	pool_init(&a->unclaimed[i], cfg, &a->nodes);
+/* Sets a->unusable. A range that consists of node IPs shows that they are meant as VIPs. */
+static void find_unusable(struct allocator *a)
+{
+	network_ips_fini(&a->unusable);
+	for (size_t i = 0; i < a->n_ranges; i++) {
+		const struct ip_range *range = &a->range_index[i].range;
+		size_t first, n = network_ips_within(&a->network, range, &first);
+		bool only_nodes = n > ip_distance(&range->first, &range->last);
+
+		for (size_t k = first; k < first + n; k++)
+			only_nodes &= a->network.items[k].node != NULL;
+		for (size_t k = first; k < first + n; k++) {
+			const struct network_ip *e = &a->network.items[k];
+
+			if (!only_nodes || e->role != NETWORK_NODE)
+				network_ips_add(&a->unusable, &e->ip, e->role, NULL);
+		}
+	}
 }
 
 static int range_entry_cmp(const void *x, const void *y)
@@ -103,6 +122,7 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 		index_pool(a, p);
 	}
 	qsort(a->range_index, a->n_ranges, sizeof(*a->range_index), range_entry_cmp);
+	find_unusable(a);
 	pool_list_sort(&a->selector);
 	table_for_each (&a->by_ns, e) {
 		pool_list_sort(e->value);
@@ -148,48 +168,18 @@ void allocator_set_config(struct allocator *a, const struct config *cfg)
 	remap_allocations(a);
 }
 
-struct named_ip {
-	struct ip ip;
-	const char *name;
-};
-
-static void nodes_fini(struct node_ips *nodes)
+bool allocator_set_network(struct allocator *a, struct network_ips *ips)
 {
-	for (size_t i = 0; i < nodes->n; i++)
-		free((char *)nodes->names[i]);
-	free(nodes->names);
-	free(nodes->items);
-	*nodes = (struct node_ips){0};
-}
-
-static int named_ip_cmp(const void *x, const void *y)
-{
-	const struct named_ip *a = x, *b = y;
-
-	return ip_cmp(&a->ip, &b->ip);
-}
-
-void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *const *names,
-			 size_t n)
-{
-	struct named_ip *sorted = xcalloc(n ? n : 1, sizeof(*sorted));
-
-	nodes_fini(&a->nodes);
-	for (size_t i = 0; i < n; i++)
-		sorted[i] = (struct named_ip){ips[i], names[i]};
-	qsort(sorted, n, sizeof(*sorted), named_ip_cmp);
-	if (n > 0) {
-		a->nodes.items = xcalloc(n, sizeof(*a->nodes.items));
-		a->nodes.names = xcalloc(n, sizeof(*a->nodes.names));
-		for (size_t i = 0; i < n; i++) {
-			if (a->nodes.n && ip_eq(&a->nodes.items[a->nodes.n - 1], &sorted[i].ip))
-				continue;
-			a->nodes.items[a->nodes.n] = sorted[i].ip;
-			a->nodes.names[a->nodes.n++] = xstrdup(sorted[i].name);
-		}
+	network_ips_sort(ips);
+	if (network_ips_equal(&a->network, ips)) {
+		network_ips_fini(ips);
+		return false;
 	}
-	free(sorted);
-	/* The excluded node IPs have changed, so rebuild each pool's set of used IPs. */
+	network_ips_fini(&a->network);
+	a->network = *ips;
+	*ips = (struct network_ips){0};
+	find_unusable(a);
+	/* The excluded IPs have changed, so rebuild each pool's set of used IPs. */
 	for (size_t i = 0; i < a->n_pools; i++) {
 		const struct config_pool *cfg = a->pools[i].cfg;
 
@@ -198,4 +188,5 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 		init_pool(a, i, cfg);
 	}
 	allocator_rebuild_usage(a);
+	return true;
 }

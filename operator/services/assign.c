@@ -8,6 +8,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/hash.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/assigner_impl.h"
@@ -45,6 +46,15 @@ const char *assigner_reason_text(enum assigner_reason reason)
 	return text[reason];
 }
 
+/* Returns a message for the result, in which a tenant's invisible characters are escaped. */
+static const char *visible(const struct assigner_pass *p, const char *text)
+{
+	_cleanup_(buf_fini) struct buf escaped = {0};
+
+	utf8_escape(text, strlen(text), &escaped);
+	return arena_strdup(p->out->arena, buf_str(&escaped));
+}
+
 void pass_event(struct assigner_pass *p, bool warning, enum assigner_reason reason, const char *fmt,
 		...)
 {
@@ -58,7 +68,7 @@ void pass_event(struct assigner_pass *p, bool warning, enum assigner_reason reas
 	p->out->events[p->out->n_events++] = (struct assigner_event){
 		.warning = warning,
 		.reason = reason,
-		.message = arena_strdup(p->out->arena, message),
+		.message = visible(p, message),
 	};
 }
 
@@ -206,7 +216,7 @@ void pass_explain_failure(struct assigner_pass *p, const struct err *err)
 		if (allocator_owner_of(p->as->alloc, &p->request.ip[i]))
 			reason = p->requester.sharing_key[0] ? ASSIGNER_SHARING_CONFLICT
 							     : ASSIGNER_IP_IN_USE;
-	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
+	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, visible(p, err->msg));
 	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
 		   buf_str(&condition));
 	if (p->pools_searched) {
@@ -251,6 +261,16 @@ struct alloc_ips assigner_allocated_ips(const char *message)
 	return ips;
 }
 
+void assigner_recall_network(const struct service *svc, struct network_ips *out)
+{
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+
+	/* The other messages can quote a tenant's annotations. */
+	if (c && (strncmp(c->message, ALLOC_NO_IPS, strlen(ALLOC_NO_IPS)) == 0 ||
+		  strcmp(c->reason, assigner_reason_text(ASSIGNER_PARTIALLY_ALLOCATED)) == 0))
+		network_ips_add_described(out, c->message);
+}
+
 void pass_explain_invalid_request(struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
@@ -260,7 +280,7 @@ void pass_explain_invalid_request(struct assigner_pass *p)
 		assert(0 && "a Service with IPs must have an allocation");
 	format_allocation(&b, &text);
 	buf_printf(&text, "; keeping the current IPs because the new request is invalid: %s",
-		   p->request_error.msg);
+		   visible(p, p->request_error.msg));
 	p->out->condition = (struct assigner_condition){
 		.wanted = true,
 		.status = true,

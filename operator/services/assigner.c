@@ -49,11 +49,9 @@ void assigner_set_config(struct assigner *as, const struct config *cfg)
 	as->recheck = true;
 }
 
-void assigner_set_nodes(struct assigner *as, const struct ip *ips, const char *const *names,
-			size_t n)
+void assigner_set_network(struct assigner *as, struct network_ips *ips)
 {
-	allocator_set_nodes(as->alloc, ips, names, n);
-	as->recheck = true;
+	as->recheck |= allocator_set_network(as->alloc, ips);
 }
 
 void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n)
@@ -270,7 +268,7 @@ static void pass_add_family(struct assigner_pass *p)
 	if (p->current.n != 1 || p->constraints.policy != ALLOC_PREFER_DUAL || p->request.n > 0 ||
 	    !p->constraints.fam[FAM_V4] || !p->constraints.fam[FAM_V6])
 		return;
-	if (allocator_add_family(p->as->alloc, &p->requester, &p->current, &err))
+	if (allocator_add_family(p->as->alloc, &p->requester, &p->constraints, &p->current, &err))
 		pass_event_allocated(p);
 	else
 		pass_event(p, false, ASSIGNER_ADDITIONAL_FAILED,

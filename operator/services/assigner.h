@@ -125,9 +125,13 @@ void assigner_resync(struct assigner *as, const struct service **services, size_
  * as soon as a Service changes, and reconcile the Service afterward.
  */
 void assigner_observe(struct assigner *as, const struct service *svc, usec_t wall);
-/* Sets the node IPs; see allocator_set_nodes(). */
-void assigner_set_nodes(struct assigner *as, const struct ip *ips, const char *const *names,
-			size_t n);
+/* Sets the IPs of the nodes' network, and takes over *ips; see allocator_set_network(). */
+void assigner_set_network(struct assigner *as, struct network_ips *ips);
+/*
+ * Appends the gateways and broadcast addresses that svc's Allocated condition names as skipped. Use
+ * this while the speakers' reports are missing, or a new leader would allocate exactly those IPs.
+ */
+void assigner_recall_network(const struct service *svc, struct network_ips *out);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
 void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n);
 /* Returns whether svc is a LoadBalancer of our class. */

@@ -126,7 +126,8 @@ void pass_load_history(struct assigner_pass *p);
 bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current);
 /*
  * Allocates the first available IPs in the allocation history that are preferred over p->current.
- * Returns false if there are none.
+ * A dual-stack Service that has lost one family keeps the IP of the other. Returns false if the
+ * history has no IP for the Service.
  */
 bool pass_restore(struct assigner_pass *p);
 /*

@@ -16,6 +16,7 @@
 #include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
 #include "operator/services/config_loader.h"
+#include "operator/services/network_reports.h"
 #include "operator/services/pool_status.h"
 #include "operator/services/write_conflicts.h"
 #include "operator/services/writes.h"
@@ -31,9 +32,11 @@ struct reconcile {
 	struct config_loader loader;
 	struct status_writes *writes;
 	struct write_conflicts conflicts;
+	struct network_reports reports;
 	struct config_state *state;
 	json_object *extra_errors; /* see reconcile_set_extra_errors(); may be NULL */
-	bool adopted, draining, config_dirty, nodes_dirty;
+	bool adopted, draining, config_dirty, network_dirty;
+	bool reports_listed; /* when the network was last applied */
 	struct reconcile_metrics metrics;
 };
 
@@ -78,7 +81,7 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 {
 	const struct cache_subscription kinds[RECONCILE_KINDS_MAX] = {
 		/*
-		 * Nodes are watched so that their IPs are allocated last. Startup waits only for
+		 * Nodes are watched so that allocation skips their IPs. Startup waits only for
 		 * each Node's first IP of each address type.
 		 */
 		{API_NODE, .no_metadata = true, .full_lists = true},
@@ -87,7 +90,7 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 		{API_NAMESPACE},
 		{API_POD, CONTROL_PLANE_NAMESPACE, CONTROL_PLANE_SELECTOR,
 		 .empty_if_forbidden = true},
-		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true},
+		{API_CONFIGURATIONSTATE, r->spec.ns, .optional = true},
 		/*
 		 * Allocation waits for the full list, so large pages save time. Services come last
 		 * because libcurl starts the most recently added request first.
@@ -164,6 +167,19 @@ static void vip_pods_changed(struct reconcile *r)
 	enqueue(r, PENDING_KEY);
 }
 
+static void state_changed(struct reconcile *r, const char *key,
+			  const struct configuration_state *before,
+			  const struct configuration_state *after)
+{
+	if (!after && strcmp(before->obj.meta.name, "controller") == 0) {
+		config_state_deleted(r->state);
+		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
+	} else if (network_reports_update(&r->reports, key, after)) {
+		r->network_dirty = true;
+		enqueue(r, PENDING_KEY);
+	}
+}
+
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall)
 {
@@ -171,16 +187,13 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 	if (kind == API_SERVICE) {
 		service_changed(r, key, before, after, wall);
 	} else if (kind == API_CONFIGURATIONSTATE) {
-		if (after)
-			return;
-		config_state_deleted(r->state);
-		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
+		state_changed(r, key, before, after);
 	} else if (kind == API_POD) {
 		vip_pods_changed(r);
 	} else if (kind == API_NODE) {
 		if (!node_changed(before, after))
 			return;
-		r->nodes_dirty = true;
+		r->network_dirty = true;
 		enqueue(r, PENDING_KEY);
 	} else if (config_loader_changed(before, after)) {
 		r->config_dirty = true;
@@ -235,31 +248,24 @@ static void resync_all(struct reconcile *r, usec_t wall)
 	}
 }
 
-/* Passes the node IPs to the allocator, which allocates them last. */
-static void apply_nodes(struct reconcile *r)
+/* Passes the IPs of the nodes' network to the allocator. */
+static void apply_network(struct reconcile *r)
 {
-	const struct kube_store *store = cache_store(r->ctx.cache, API_NODE);
-	struct ip *ips = NULL;
-	const char **names = NULL;
-	size_t n = 0, cap = 0, cap_names = 0, pos = 0;
+	const struct cache *cache = r->ctx.cache;
+	struct network_ips ips = {0};
+	const struct service *svc;
 	const struct node *node;
 
-	r->nodes_dirty = false;
-	while ((node = kube_store_next(store, &pos, NULL)) != NULL) {
-		for (size_t i = 0; i < node->addresses.n; i++) {
-			struct ip ip;
+	r->network_dirty = false;
+	r->reports_listed = cache_is_listed(cache, API_CONFIGURATIONSTATE);
+	for (size_t pos = 0; (node = kube_store_next(cache_store(cache, API_NODE), &pos, NULL));)
+		network_ips_add_node(&ips, node);
+	bool recall = network_reports_collect(&r->reports, cache, &ips) == 0 || !r->reports_listed;
 
-			if (!ip_parse(node->addresses.items[i], &ip))
-				continue;
-			ARRAY_GROW(ips, n, cap);
-			ARRAY_GROW(names, n, cap_names);
-			ips[n] = ip;
-			names[n++] = node->obj.meta.name;
-		}
-	}
-	assigner_set_nodes(r->ctx.assigner, ips, names, n);
-	free(ips);
-	free(names);
+	for (size_t pos = 0;
+	     recall && (svc = kube_store_next(cache_store(cache, API_SERVICE), &pos, NULL));)
+		assigner_recall_network(svc, &ips);
+	assigner_set_network(r->ctx.assigner, &ips);
 }
 
 static void log_count(struct reconcile *r, const char *text, const char *field, size_t n)
@@ -302,18 +308,19 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	resync_all(r, wall);
 }
 
-/* Applies pending node and configuration changes. Returns false until all inputs are loaded. */
+/* Applies pending network and configuration changes. Returns false until all inputs are loaded. */
 static bool prepare(struct reconcile *r, usec_t wall)
 {
 	if (!cache_is_synced(r->ctx.cache))
 		return false;
 	if (!r->adopted) {
-		r->adopted = r->config_dirty = r->nodes_dirty = true;
+		r->adopted = r->config_dirty = r->network_dirty = true;
 		log_count(r, "Service cache synced", "count",
 			  kube_store_count(cache_store(r->ctx.cache, API_SERVICE)));
 	}
-	if (r->nodes_dirty)
-		apply_nodes(r);
+	if (r->network_dirty ||
+	    r->reports_listed != cache_is_listed(r->ctx.cache, API_CONFIGURATIONSTATE))
+		apply_network(r);
 	if (r->config_dirty)
 		apply_config(r, wall);
 	return true;
@@ -484,6 +491,7 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	json_object_put(r->extra_errors);
 	writes_free(r->writes);
 	write_conflicts_fini(&r->conflicts);
+	network_reports_fini(&r->reports);
 	/* Free `assigner` first, because it borrows the loader's configuration. */
 	assigner_free(r->ctx.assigner);
 	config_loader_fini(&r->loader);

@@ -9,6 +9,9 @@
  * this, the history forgets each preferred entry that is allowed but taken. The remaining entries
  * can become available only through another edit.
  *
+ * A pool with autoAssign: false that takes over a freed range is no undo. A Service that has an IP
+ * returns to such a pool only on request, or if an edit of that same pool took the IP away.
+ *
  * Backups omit the status, so an annotation repeats the Service's IPs. The annotation starts the
  * history of a restored Service with an unverified entry, which can yield only IPs that automatic
  * allocation could have chosen.
@@ -68,12 +71,34 @@ static usec_t current_second(const struct assigner_pass *p)
 	return p->wall - p->wall % USEC_PER_SEC;
 }
 
+static bool has_request(const struct assigner_pass *p)
+{
+	return p->request.n > 0 || p->constraints.pool[0];
+}
+
+/*
+ * If the Service lost `ips` from a pool with autoAssign: false that it does not request, records
+ * that pool. By forging the annotation, a tenant can get back only its own previous IPs.
+ */
+static void record_pool(struct assigner_pass *p, const struct alloc_ips *ips)
+{
+	_cleanup_free_ char *names = xstrdup(request_annotation(p->svc, ANNOTATION_FROM_POOL));
+
+	for (char *rest = names; rest && p->as->cfg && !has_request(p);) {
+		const struct config_pool *pool = config_find_pool(p->as->cfg, strsep(&rest, ","));
+
+		if (pool && !pool->auto_assign)
+			ip_history_set_pool(&p->history, ips, pool->name, strlen(pool->name));
+	}
+}
+
 static void add_status_to_history(struct assigner_pass *p)
 {
 	usec_t now = current_second(p);
 
 	ip_history_set(&p->history, &p->status,
 		       (struct ip_tenure){p->requester.since ? p->requester.since : now, now});
+	record_pool(p, &p->status);
 }
 
 /*
@@ -97,6 +122,7 @@ static void add_removed_to_history(struct assigner_pass *p)
 		return;
 	ip_history_set(&p->history, &assigned,
 		       (struct ip_tenure){c->last_transition, c->last_transition});
+	record_pool(p, &assigned);
 	add_status_to_history(p);
 }
 
@@ -130,6 +156,28 @@ static bool is_verified(const struct assigner_pass *p, size_t entry)
 	return ip_tenure_is_known(p->history.tenures[entry]);
 }
 
+/* Returns whether the pools offer ip, of a history entry, to the Service while it has `current`. */
+static bool is_offered(const struct assigner_pass *p, size_t entry, const struct ip *ip,
+		       const struct alloc_ips *current)
+{
+	if (!is_allowed(p, ip))
+		return false;
+	const struct config_pool *pool = config_pool_of(p->as->cfg, ip);
+
+	return pool->auto_assign || has_request(p) || current->n == 0 ||
+	       alloc_ips_contain(current, ip) || strcmp(pool->name, p->history.pools[entry]) == 0;
+}
+
+/* Like is_offered(), for `ips`, which are all or part of the entry. */
+static bool are_offered(const struct assigner_pass *p, size_t entry, const struct alloc_ips *ips,
+			const struct alloc_ips *current)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (!is_offered(p, entry, &ips->ip[i], current))
+			return false;
+	return true;
+}
+
 bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current)
 {
 	const struct ip_history *h = &p->history;
@@ -142,7 +190,7 @@ bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current
 			const struct ip *ip = &h->entries[i].ip[j];
 
 			if (i < n_preferred && is_verified(p, i) &&
-			    matches_spec(p, &h->entries[i]) && is_allowed(p, ip))
+			    matches_spec(p, &h->entries[i]) && is_offered(p, i, ip, current))
 				reserved[n_reserved++] = *ip;
 			else
 				former[n_former++] = *ip;
@@ -153,38 +201,119 @@ bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current
 	return n_reserved > 0;
 }
 
-/* Allocates `ips`, which are all or part of a history entry. */
-static bool try_restore(struct assigner_pass *p, const struct alloc_ips *ips, bool verified)
+/* Returns whether the Service may get `ips`, all or part of an entry, if they are available. */
+static bool may_restore(const struct assigner_pass *p, size_t entry, const struct alloc_ips *ips)
 {
-	struct allocator *a = p->as->alloc;
+	const struct allocator *a = p->as->alloc;
 
-	for (size_t i = 0; !verified && i < ips->n; i++)
-		if (!allocator_may_choose(a, &p->requester, &p->constraints, &ips->ip[i]))
+	for (const struct ip *ip = ips->ip; ip < ips->ip + ips->n; ip++) {
+		if (!is_verified(p, entry) &&
+		    !allocator_may_choose(a, &p->requester, &p->constraints, ip))
 			return false;
-	if (!matches_spec(p, ips) || !pass_allows(p, ips) ||
-	    !allocator_assign(a, &p->requester, ips, verified ? ALLOC_RESTORED : ALLOC_BACKUP,
-			      NULL))
+		if (allocator_cannot_work(a, ip) && p->request.n == 0 &&
+		    !alloc_ips_contain(&p->status, ip))
+			return false;
+	}
+	return are_offered(p, entry, ips, &p->status);
+}
+
+static enum alloc_source source_of(const struct assigner_pass *p, size_t entry)
+{
+	return is_verified(p, entry) ? ALLOC_RESTORED : ALLOC_BACKUP;
+}
+
+/* Allocates the IPs of a history entry. */
+static bool restore_entry(struct assigner_pass *p, size_t entry)
+{
+	const struct alloc_ips *ips = &p->history.entries[entry];
+
+	if (!matches_spec(p, ips) || !may_restore(p, entry, ips) ||
+	    !allocator_assign(p->as->alloc, &p->requester, ips, source_of(p, entry), NULL))
 		return false;
 	p->current = *ips;
-	pass_event_allocated(p);
 	return true;
+}
+
+/*
+ * Allocates one IP of a dual-stack entry, and a new IP of the other family if the Service wants
+ * one. Fails if the Service requires that family and cannot get it.
+ */
+static bool restore_one(struct assigner_pass *p, size_t entry, const struct ip *ip,
+			enum alloc_source source)
+{
+	const struct alloc_constraints *c = &p->constraints;
+	bool wants_other =
+		c->fam[FAM_V4] && c->fam[FAM_V6] && c->policy != ALLOC_SINGLE && p->request.n == 0;
+	struct alloc_ips ips = {{*ip}, 1};
+	struct allocator *a = p->as->alloc;
+
+	if ((!wants_other && !matches_spec(p, &ips)) || !may_restore(p, entry, &ips) ||
+	    !allocator_assign(a, &p->requester, &ips, source, NULL))
+		return false;
+	if (wants_other && !allocator_add_family(a, &p->requester, c, &ips, NULL) &&
+	    !matches_spec(p, &ips)) {
+		allocator_release(a, p->requester.key);
+		return false;
+	}
+	p->current = ips;
+	return true;
+}
+
+/* Calls restore_one() for each IP of a dual-stack entry until it succeeds. */
+static bool restore_part(struct assigner_pass *p, size_t entry, enum alloc_source source)
+{
+	const struct alloc_ips *ips = &p->history.entries[entry];
+
+	return ips->n == 2 && (restore_one(p, entry, &ips->ip[0], source) ||
+			       restore_one(p, entry, &ips->ip[1], source));
+}
+
+static bool overlaps_status(const struct assigner_pass *p, const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (alloc_ips_contain(&p->status, &ips->ip[i]))
+			return true;
+	return false;
+}
+
+/* Finds IPs for a Service that cannot keep its status as it is. */
+static bool replace_status(struct assigner_pass *p)
+{
+	const struct ip_history *h = &p->history;
+	size_t own = ip_history_find(h, &p->status);
+
+	/* Only an undo, which makes a preferred entry available, takes a working IP away. */
+	for (size_t i = 0; i < h->n; i++)
+		if ((i <= own || overlaps_status(p, &h->entries[i])) && restore_entry(p, i))
+			return true;
+	/* ALLOC_CURRENT, because the claims of Services that share the IP must not block it. */
+	if (own < h->n && restore_part(p, own, ALLOC_CURRENT))
+		return true;
+	for (size_t i = own + 1; i < h->n; i++)
+		if (restore_entry(p, i))
+			return true;
+	for (size_t i = 0; i < h->n; i++)
+		if (restore_part(p, i, source_of(p, i)))
+			return true;
+	return false;
+}
+
+static bool restore_preferred(struct assigner_pass *p)
+{
+	size_t n_preferred = ip_history_find(&p->history, &p->current);
+
+	for (size_t i = 0; i < n_preferred; i++)
+		if (restore_entry(p, i))
+			return true;
+	return false;
 }
 
 bool pass_restore(struct assigner_pass *p)
 {
-	const struct ip_history *h = &p->history;
-	size_t n_preferred = ip_history_find(h, &p->current);
-
-	for (size_t i = 0; i < n_preferred; i++)
-		if (try_restore(p, &h->entries[i], is_verified(p, i)))
-			return true;
-	/* A PreferDualStack Service that loses one family keeps the IP of the other. */
-	for (size_t i = 0; p->current.n == 0 && i < h->n; i++)
-		for (size_t j = 0; j < h->entries[i].n; j++)
-			if (try_restore(p, &(struct alloc_ips){{h->entries[i].ip[j]}, 1},
-					is_verified(p, i)))
-				return true;
-	return false;
+	if (!(p->current.n > 0 ? restore_preferred(p) : replace_status(p)))
+		return false;
+	pass_event_allocated(p);
+	return true;
 }
 
 /*
@@ -245,7 +374,7 @@ static bool may_be_vacated(const struct assigner_pass *p, const struct alloc_ips
 static bool is_forfeited(const struct assigner_pass *p, size_t entry)
 {
 	const struct alloc_ips *ips = &p->history.entries[entry];
-	bool was_tried = p->out->ips.n > 0 && pass_allows(p, ips);
+	bool was_tried = p->out->ips.n > 0 && are_offered(p, entry, ips, &p->out->ips);
 
 	if (is_verified(p, entry))
 		return was_tried && !may_be_vacated(p, ips);

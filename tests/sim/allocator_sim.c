@@ -26,6 +26,7 @@
 
 #define N_SLOTS        24u
 #define N_POOLS        5u
+#define GATEWAY        1u
 #define SETTLE_MAX     2000u
 #define SEEDS_PER_RUN  8u
 #define STEPS_PER_SEED 1000u
@@ -64,7 +65,7 @@ struct sim {
 	struct slot slots[N_SLOTS];
 	struct assigner *services;
 	struct config *config;
-	struct ip node_ips[3];
+	struct ip node_ips[3]; /* The IP at index GATEWAY is the nodes' gateway. */
 	size_t n_node_ips;
 	uint64_t random, seed, step;
 	usec_t wall;
@@ -262,7 +263,7 @@ static void observe(struct sim *w, unsigned i)
  * is checked after every write, because one pool edit can move a Service twice: first to a free IP,
  * and then to a preferred IP that the same edit takes from another Service.
  */
-static void check_gained(struct sim *w, unsigned i)
+static void check_gained(struct sim *w, unsigned i, const struct alloc_ips *had)
 {
 	struct slot *s = &w->slots[i];
 
@@ -270,9 +271,13 @@ static void check_gained(struct sim *w, unsigned i)
 		const struct ip *ip = &s->ips.ip[k];
 		const struct config_pool *p = config_pool_of(w->config, ip);
 		/* A second IP family is added from the pool of the first, as in MetalLB. */
-		bool added = s->ips.n == 2 && s->policy == ALLOC_PREFER_DUAL &&
-			     p == config_pool_of(w->config, &s->ips.ip[1 - k]);
+		bool added =
+			s->ips.n == 2 && p == config_pool_of(w->config, &s->ips.ip[1 - k]) &&
+			(s->policy == ALLOC_PREFER_DUAL || set_has(s->owned, &s->ips.ip[1 - k]));
 
+		if (w->n_node_ips > GATEWAY && ip_eq(ip, &w->node_ips[GATEWAY]) &&
+		    !alloc_ips_contain(had, ip))
+			fail(w, "s%u got the gateway", i);
 		if (set_has(s->owned, ip))
 			continue;
 		if (!p->auto_assign && !s->pool[0] && !added)
@@ -295,8 +300,10 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 	s->expires = r.expires;
 	s->foreign = r.keep_ips && !r.condition.status;
 	if (changed) {
+		struct alloc_ips had = s->ips;
+
 		apply(s, &r, w->wall);
-		check_gained(w, i);
+		check_gained(w, i, &had);
 		observe(w, i);
 	}
 	assigner_result_fini(&r);
@@ -563,9 +570,13 @@ static void op_pools(struct sim *w)
 
 static void set_nodes(struct sim *w)
 {
-	static const char *const names[ARRAY_SIZE(w->node_ips)] = {"n0", "n1", "n2"};
+	struct network_ips network = {0};
 
-	assigner_set_nodes(w->services, w->node_ips, names, w->n_node_ips);
+	for (size_t i = 0; i < w->n_node_ips; i++)
+		network_ips_add(&network, &w->node_ips[i],
+				i == GATEWAY ? NETWORK_GATEWAY : NETWORK_NODE,
+				i == GATEWAY ? NULL : "n");
+	assigner_set_network(w->services, &network);
 }
 
 static void op_nodes(struct sim *w)

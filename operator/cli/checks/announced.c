@@ -215,6 +215,33 @@ static void check_shared(struct checker *ck, const struct cluster_service *servi
 			      : "the node is not eligible for it");
 }
 
+/*
+ * Reports the VIPs that no announcement can make work, and returns whether there are any. The probe
+ * overrules this, because the reported subnet can be that of a bridge which no client uses.
+ */
+static bool report_unusable(struct checker *ck, const struct cluster_service *service)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < service->svc->ingress.n; i++) {
+		const char *vip = service->svc->ingress.items[i];
+		const struct network_ip *unusable = cluster_unusable_vip(ck->cluster, vip);
+		struct finding_subject about;
+
+		/* For a Service with ready pods, check_owners() evaluates a gateway per node. */
+		if (!unusable || check_probe_reached(ck, vip) ||
+		    (unusable->role == NETWORK_GATEWAY &&
+		     service->state != SERVICE_STATE_NO_ENDPOINT))
+			continue;
+		about = check_about_vip(ck, service, vip);
+		about.outage = found = true;
+		check_report_on(ck, about, BAD,
+				"request another IP, or recreate the Service without a request",
+				"{} cannot work: its VIP is %s", network_role_text(unusable->role));
+	}
+	return found;
+}
+
 void check_announced(struct checker *ck)
 {
 	size_t n = 0;
@@ -225,7 +252,7 @@ void check_announced(struct checker *ck)
 		const struct strs *vips = &service->svc->ingress;
 
 		/* The speakers' reports come and go with the IP; see check_other_controllers(). */
-		if (service->has_write_conflict)
+		if (service->has_write_conflict || report_unusable(ck, service))
 			continue;
 		if (service->state == SERVICE_STATE_UNKNOWN &&
 		    report_foreign(ck, service, vips->items[0]))

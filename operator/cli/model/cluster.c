@@ -9,6 +9,7 @@
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
+#include "operator/services/assigner.h"
 
 #define CHANGE_TIME "endpoints.kubernetes.io/last-change-trigger-time"
 
@@ -38,6 +39,36 @@ static void build_config(struct cluster *cl)
 		table_set(&cl->node_by_name, cl->nodes[i]->obj.meta.name,
 			  (void *)(uintptr_t)cl->nodes[i]);
 	config_build(&cl->lists.objs, &opt, &cl->config, &cl->report);
+}
+
+void cluster_collect_network(const struct cluster *cl, struct network_ips *out)
+{
+	bool reported = false;
+	struct err err;
+
+	for (size_t i = 0; i < cl->n_nodes; i++)
+		network_ips_add_node(out, cl->nodes[i]);
+	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, json) {
+		struct configuration_state *state =
+			(void *)api_decode_stored(API_CONFIGURATIONSTATE, json, &err);
+
+		if (!state)
+			continue; /* The operator's cache drops it too. */
+		reported |= network_is_reported(state);
+		network_ips_add_report(out, state);
+		api_object_free(&state->obj);
+	}
+	for (size_t i = 0; !reported && i < cl->lists.n[API_SERVICE]; i++)
+		assigner_recall_network(cl->lists.items[API_SERVICE][i], out);
+}
+
+const struct network_ip *cluster_unusable_vip(const struct cluster *cl, const char *vip)
+{
+	struct ip ip;
+	const struct network_ip *e =
+		ip_parse(vip, &ip) ? network_ips_find(&cl->network, &ip) : NULL;
+
+	return e && e->role != NETWORK_NODE ? e : NULL;
 }
 
 /* ---- speakers ---- */
@@ -324,6 +355,8 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	doc_lists_init(&cl->lists, &cl->docs, cl->docs.n);
 	cl->settings = cluster_settings_read(f, &cl->docs, opt);
 	build_config(cl);
+	cluster_collect_network(cl, &cl->network);
+	network_ips_sort(&cl->network);
 	find_speakers(cl);
 	cluster_health_init(&cl->health, f);
 	cluster_load_foreign(cl);
@@ -368,6 +401,7 @@ struct cluster *cluster_free(struct cluster *cl)
 		free(cl->services[i].slices);
 	}
 	cluster_health_fini(&cl->health);
+	network_ips_fini(&cl->network);
 	table_fini(&cl->foreign);
 	table_fini(&cl->by_key);
 	table_fini(&cl->established);

@@ -15,6 +15,7 @@
 #include "operator/cli/model/reported_health.h"
 #include "operator/cli/model/settings.h"
 #include "operator/cli/model/workloads.h"
+#include "operator/ipam/network.h"
 
 enum service_state {
 	SERVICE_STATE_ANNOUNCED,
@@ -79,6 +80,7 @@ struct cluster {
 	usec_t *speaker_starts; /* creation times of the Ready speaker pods */
 	size_t n_speaker_starts;
 	struct cluster_health health;
+	struct network_ips network; /* sorted; see cluster_collect_network() */
 	/*
 	 * Node name -> the name of a program that may announce VIPs there without reporting them,
 	 * as happens halfway through a migration.
@@ -141,6 +143,12 @@ bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_servi
 const void *cluster_list(const struct cluster *cl, enum api_kind kind, size_t *n);
 /* Loads the BGP session states into the members from cl->all_sessions to cl->peer_errors. */
 void cluster_load_sessions(struct cluster *cl);
+
+/* Appends the IPs of the nodes' network, from the same sources as the operator. */
+void cluster_collect_network(const struct cluster *cl, struct network_ips *out);
+
+/* Returns the VIP's entry in cl->network if it is a gateway or broadcast address, or NULL. */
+const struct network_ip *cluster_unusable_vip(const struct cluster *cl, const char *vip);
 
 /* Returns whether the object list that `fact` identifies was read without truncation. */
 bool cluster_has_full_list(const struct cluster *cl, enum fact fact);

@@ -57,28 +57,6 @@ static void note_assumptions(struct cluster *cl)
 
 /* ---- allocation ---- */
 
-static void set_node_addresses(const struct cluster *cl, struct assigner *as)
-{
-	struct ip *ips = NULL;
-	const char **names = NULL;
-	size_t n = 0, cap_ips = 0, cap_names = 0;
-
-	for (size_t i = 0; i < cl->n_nodes; i++)
-		for (size_t j = 0; j < cl->nodes[i]->addresses.n; j++) {
-			struct ip ip;
-
-			if (!ip_parse(cl->nodes[i]->addresses.items[j], &ip))
-				continue;
-			ARRAY_GROW(ips, n, cap_ips);
-			ARRAY_GROW(names, n, cap_names);
-			ips[n] = ip;
-			names[n++] = cl->nodes[i]->obj.meta.name;
-		}
-	assigner_set_nodes(as, ips, names, n);
-	free(ips);
-	free(names);
-}
-
 /*
  * Returns the Services in the order in which the operator reconciles them. Services that do not
  * exist yet are assumed to be created after all others, in input order.
@@ -141,8 +119,10 @@ static struct service *as_allocated(struct arena *a, const struct service *svc,
 static void allocate(struct cluster *cl, usec_t wall, json_object *list)
 {
 	struct assigner *as = assigner_new(cl->settings.lb_class);
+	struct network_ips network = {0};
 
-	set_node_addresses(cl, as);
+	cluster_collect_network(cl, &network);
+	assigner_set_network(as, &network);
 	assigner_set_vip_pods(as, (const void *)cl->lists.items[API_POD], cl->lists.n[API_POD]);
 	assigner_set_config(as, cl->config);
 	for (const struct service **svc = resync(cl, as, wall); *svc; svc++) {
@@ -162,6 +142,20 @@ static void allocate(struct cluster *cl, usec_t wall, json_object *list)
 	assigner_free(as);
 }
 
+/* Reports the Service's predicted VIPs that cannot work. */
+static void report_unusable(struct cluster *cl, const struct cluster_service *service)
+{
+	for (size_t i = 0; i < service->svc->ingress.n; i++) {
+		const char *vip = service->svc->ingress.items[i];
+		const struct network_ip *unusable = cluster_unusable_vip(cl, vip);
+
+		if (unusable)
+			doc_report(&cl->docs, NULL, "error", "",
+				   "%s (%s) cannot work: its VIP is %s", service->key, vip,
+				   network_role_text(unusable->role));
+	}
+}
+
 json_object *plan_build(struct cluster *cl, const struct cluster_service *only, usec_t wall)
 {
 	_cleanup_(json_putp) json_object *all = json_new("[]");
@@ -176,10 +170,13 @@ json_object *plan_build(struct cluster *cl, const struct cluster_service *only, 
 			    cl->services[i].svc->obj.meta.name);
 	/* Announcements depend on which Services share an IP. */
 	allocate(cl, wall, all);
-	for (size_t i = 0; i < cl->n_services; i++)
-		if (!only || only == &cl->services[i])
-			plan_announce(cl, &cl->services[i],
-				      json_append(list, "%p", json_object_get(json_item(all, i))));
+	for (size_t i = 0; i < cl->n_services; i++) {
+		if (only && only != &cl->services[i])
+			continue;
+		report_unusable(cl, &cl->services[i]);
+		plan_announce(cl, &cl->services[i],
+			      json_append(list, "%p", json_object_get(json_item(all, i))));
+	}
 	return json_new("{'services':%p, 'findings':%p}", list, json_object_get(cl->docs.findings));
 }
 

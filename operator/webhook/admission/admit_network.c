@@ -32,15 +32,17 @@ static void warn_reserved(const struct admit_snapshot *s, const struct config *c
 	for (size_t i = 0; !node_ip && i < s->objs.n_nodes; i++)
 		node_ip = find_allocatable(cfg, &s->objs.nodes[i]->addresses);
 	if (gateway)
-		admit_warn(res,
-			   "spec.addresses: contains the default gateway %s, which speakers do not "
-			   "announce; " IPVS_EFFECT "; add it to spec.avoidAddresses",
-			   gateway);
+		admit_warn(
+			res,
+			"spec.addresses: contains the default gateway %s, which only a Service "
+			"that requests it can get, and which speakers do not announce; " IPVS_EFFECT
+			"; to exclude it, add it to spec.avoidAddresses",
+			gateway);
 	if (node_ip)
 		admit_warn(res,
 			   "spec.addresses: contains the node IP %s, which cannot fail over and is "
-			   "allocated last; " IPVS_EFFECT
-			   "; to exclude it, add it to spec.avoidAddresses",
+			   "allocated only on request or from an entry that consists of node "
+			   "IPs; " IPVS_EFFECT "; to exclude it, add it to spec.avoidAddresses",
 			   node_ip);
 }
 

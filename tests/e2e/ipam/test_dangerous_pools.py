@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Pools that contain the default gateway or node IPs, or that lie outside the nodes' subnets."""
+"""Pools that contain the default gateway, a broadcast address or node IPs, or that lie outside the nodes' subnets."""
 
+import ipaddress
 import json
 import subprocess
 import time
 
+from tests.e2e.bgp.bgp_lab import replace_speaker
+from tests.e2e.cli.plugin import plugin
 from tests.e2e.lab import SYSTEM
 from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
 
@@ -26,7 +29,7 @@ def test_default_gateway_is_not_announced(lab):
         lab.wait(lambda: f"default gateway {router.ip4}" in warnings(lab, [f"{router.ip4}/32"]), 20, "an admission warning")
         lab.pool(addresses=[f"{router.ip4}/32"])
         lab.l2()
-        lab.service("web")
+        lab.service("web", loadBalancerIP=router.ip4)
         assert "spec.avoidAddresses, and recreate the Service" in lab.wait_event("web", "GatewayIPAllocated")["message"]
         time.sleep(FIRST_ANNOUNCEMENT_S)
         macs = set(cluster.client().arping(router.ip4))
@@ -43,6 +46,42 @@ def test_default_gateway_is_not_announced(lab):
         lab.api.delete("Service", "web", lab.namespace)
         for node in cluster.nodes:
             node.ns.run(["ip", "route", "del", "default", "metric", "500"], check=False)
+
+
+def test_unusable_ips_are_not_allocated(lab):
+    cluster, gateway, node = lab.cluster, lab.cluster.client("gateway").ip4, lab.cluster.nodes[-1]
+    health = lab.wait(lambda: lab.api.get("ConfigurationState", f"speaker-{node.name}", SYSTEM)["status"].get("health"), 20, "a report")
+    node_ip = ipaddress.ip_address(node.plan.ip4)
+    (broadcast,) = (net.broadcast_address for net in map(ipaddress.ip_network, health["subnets"]) if node_ip in net)
+    usable = str(node_ip + 1)
+    lab.backend("web", replicas=1)
+    node.ns.ip(f"route add default via {gateway} metric 500")
+    try:
+        lab.wait(lambda: f"default gateway {gateway}" in warnings(lab, [f"{gateway}/32"]), 20, "an admission warning")
+        lab.pool(addresses=[f"{gateway}/32", f"{broadcast}/32", f"{node_ip}-{usable}"])
+        lab.l2()
+        lab.service("web")
+        assert lab.wait_addresses("web") == [usable]
+        lab.wait_served(usable)
+
+        second = lab.service_object("second")
+        predicted = plugin(lab, "plan", "--cluster", "-", "-o", "json", stdin=json.dumps(second)).stdout
+        (predicted,) = (item for item in json.loads(predicted)["services"] if item["name"] == "second")
+        lab.api.create(second)
+        message = lab.wait_event("second", "AllocationFailed")["message"]
+        assert f"{gateway} is a default gateway, {broadcast} is a broadcast address, {node_ip} is a node IP" in message
+        assert predicted["addresses"] == [] and message.endswith(predicted["reason"])
+        replace_speaker(cluster, node)
+        lab.hand_over()
+        assert lab.stays_pending("second", 3)
+
+        lab.service("asked", loadBalancerIP=str(broadcast), selector={"app": "web"})
+        assert lab.wait_addresses("asked") == [str(broadcast)]
+        for command in (["status", "--all"], ["why", f"{lab.namespace}/asked"], ["doctor"], ["plan", "--cluster"]):
+            done = plugin(lab, *command)
+            assert done.returncode == 1 and "its VIP is a broadcast address" in " ".join(done.stdout.split()), done.stdout
+    finally:
+        node.ns.ip("route del default metric 500")
 
 
 def test_node_ip_is_announced_only_by_its_node(lab):

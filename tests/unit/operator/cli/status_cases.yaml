@@ -508,6 +508,18 @@ cases:
       servicel2statuses: {items: []}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, defaultGateways: [198.51.100.1]}}}]}
     names: ["198.51.100.1 is the nodes' default gateway", "Fix: remove the IP from the pool or add it to spec.avoidAddresses, and recreate the Service"]
+  - id: vip-is-a-broadcast-address
+    exit: 1
+    facts:
+      services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: 198.51.100.15}]}}}]}
+      configurationstates: {items: [{metadata: {name: speaker-n1}, status: {health: {node: n1, state: Up, subnets: [198.51.100.0/28]}}}]}
+    why: ["bad announced: a/web (198.51.100.15) cannot work: its VIP is a broadcast address"]
+    names: ["Fix: request another IP, or recreate the Service"]
+  - id: vip-is-the-upper-ip-of-a-point-to-point-link
+    exit: 0
+    facts:
+      configurationstates: {items: [{metadata: {name: speaker-n1}, status: {health: {node: n1, state: Up, subnets: [198.51.100.0/31]}}}]}
+    why: []
   - id: not-reported-with-metallbs-chart
     exit: 1
     facts:

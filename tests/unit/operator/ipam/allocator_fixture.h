@@ -46,6 +46,16 @@ static inline void start(struct fixture *f)
 	allocator_set_config(f->a, &f->config);
 }
 
+/* Sets the node IPs, which all belong to the node "n1". */
+static inline void set_nodes(struct fixture *f, const struct ip *ips, size_t n)
+{
+	struct network_ips network = {0};
+
+	for (size_t i = 0; i < n; i++)
+		network_ips_add(&network, &ips[i], NETWORK_NODE, "n1");
+	allocator_set_network(f->a, &network);
+}
+
 static inline struct alloc_service make_service(const char *key, const char *sharing, uint16_t port)
 {
 	static const struct labels none;

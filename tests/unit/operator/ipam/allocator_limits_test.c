@@ -142,7 +142,7 @@ static void test_may_choose(void **state)
 	f.pools[2].has_allocation = true;
 	f.pools[2].namespaces = (struct strs){(const char *[]){"default2"}, 1};
 	start(&f);
-	allocator_set_nodes(f.a, &node, (const char *[]){"n"}, 1);
+	set_nodes(&f, &node, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct alloc_constraints want = v4;
 		struct ip ip = ip_of(cases[i].ip);

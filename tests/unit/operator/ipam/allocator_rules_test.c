@@ -13,7 +13,7 @@ static bool assign(struct fixture *f, struct alloc_service svc, const char *ip,
 
 static struct ip_history history_of(const char *ip, usec_t since, usec_t until)
 {
-	return (struct ip_history){{{{ip_of(ip)}, 1}}, {{since, until}}, 1};
+	return (struct ip_history){{{{ip_of(ip)}, 1}}, {{since, until}}, .n = 1};
 }
 
 static void expect_explanation(struct fixture *f, struct alloc_service svc, const char *pool,
@@ -74,7 +74,7 @@ static void test_shared_ip_is_not_always_chosen(void **state)
 		f.pools[0].avoid = &avoid;
 		f.pools[0].n_avoid = 1;
 		start(&f);
-		allocator_set_nodes(f.a, &node, (const char *[]){"node"}, 1);
+		set_nodes(&f, &node, 1);
 		assert_true(
 			assign(&f, make_service("default/a", "k", 80), shared[i], ALLOC_ADOPTED));
 		assert_string_equal(allocate(&f, make_service("default/b", "k", 81), v4),

@@ -132,50 +132,77 @@ static void test_avoided_and_nodes(void **state)
 	struct alloc_service svc = make_service("d/z", "", 80);
 	struct alloc_counters c;
 	struct fixture f = {0};
-	const char *name = "n1";
 
 	(void)state;
 	add_pool(&f, "a", "10.0.0.0/29", NULL);
 	f.pools[0].avoid = &avoid;
 	f.pools[0].n_avoid = 1;
 	start(&f);
-	allocator_set_nodes(f.a, &node, &name, 1);
+	set_nodes(&f, &node, 1);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.3");
 	assert_true(allocator_assign(f.a, &svc, &requested, ALLOC_REQUESTED, NULL));
 	assert_string_equal(allocator_node_of(f.a, &node), "n1");
 	assert_false(allocator_assign(f.a, &svc, &avoided, ALLOC_REQUESTED, NULL));
 	assert_true(allocator_assign(f.a, &svc, &avoided, ALLOC_CURRENT, NULL));
 	allocator_counters(f.a, 0, &c);
-	assert_int_equal(c.capacity[FAM_V4], 6);
+	assert_int_equal(c.capacity[FAM_V4], 5); /* The node IP is free again, and skipped. */
 	assert_int_equal(c.in_use[FAM_V4], 2);
 	assert_true(allocator_is_consistent(f.a));
 	allocator_free(f.a);
 }
 
-static void test_node_ips_are_allocated_last(void **state)
+static void test_range_of_node_ips_is_allocated_last(void **state)
 {
-	const struct ip nodes[] = {ip_of("10.0.0.0"), ip_of("10.0.0.1"), ip_of("fd00::")};
+	const struct ip nodes[] = {ip_of("10.0.0.0"), ip_of("10.0.0.1"), ip_of("10.0.0.1")};
 	const struct alloc_constraints any = {.fam = {true}, .pool = ""};
 	const struct alloc_service restored = make_service("d/z", "", 80);
-	const struct ip_range avoid[] = {range_of("10.0.0.0", "10.0.0.0"),
-					 range_of("10.0.0.3", "10.0.0.3")};
+	const struct ip_range avoid = range_of("10.0.0.0", "10.0.0.0");
 	struct fixture f = {0};
 
 	(void)state;
-	add_pool(&f, "a", "10.0.0.0/30", "fd00::/128");
-	f.pools[0].avoid = avoid;
-	f.pools[0].n_avoid = 2;
+	add_pool(&f, "a", "10.0.0.0/31", "10.0.0.2/32");
+	f.pools[0].avoid = &avoid;
+	f.pools[0].n_avoid = 1;
 	start(&f);
-	allocator_set_nodes(f.a, nodes, (const char *[]){"n0", "n1", "n1"}, 3);
+	set_nodes(&f, nodes, ARRAY_SIZE(nodes));
 	assert_false(allocator_may_choose(f.a, &restored, &any, &nodes[1]));
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.2");
 	assert_true(allocator_may_choose(f.a, &restored, &any, &nodes[1]));
-	assert_string_equal(allocate(&f, make_service("d/b", "k", 80), dual_stack),
-			    "10.0.0.1 fd00::");
+	assert_string_equal(allocate(&f, make_service("d/b", "k", 80), v4), "10.0.0.1");
 	assert_string_equal(allocate(&f, make_service("d/c", "k", 81), v4), "10.0.0.1");
 	assert_string_equal(allocate(&f, make_service("d/d", "", 80), v4), "no available IPs");
 	allocator_release(f.a, "d/a");
 	assert_string_equal(allocate(&f, make_service("d/e", "k", 82), v4), "10.0.0.2");
+	assert_true(allocator_is_consistent(f.a));
+	allocator_free(f.a);
+}
+
+static void test_node_ips_among_other_ips_are_skipped(void **state)
+{
+	const struct ip nodes[] = {ip_of("10.0.0.0"), ip_of("10.0.0.1"), ip_of("10.0.0.3")};
+	const struct alloc_constraints any = {.fam = {true}, .pool = ""};
+	const struct alloc_service restored = make_service("d/z", "", 80);
+	_cleanup_(buf_fini) struct buf why = {0};
+	struct alloc_counters c;
+	struct fixture f = {0};
+
+	(void)state;
+	add_pool(&f, "a", "10.0.0.0/30", NULL);
+	start(&f);
+	set_nodes(&f, nodes, ARRAY_SIZE(nodes));
+	allocator_set_config(f.a, &f.config);
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.2");
+	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "no available IPs");
+	assert_false(allocator_may_choose(f.a, &restored, &any, &nodes[1]));
+	allocator_explain(f.a, &restored, &any, any.fam, 1000, &why);
+	assert_string_equal(
+		buf_str(&why),
+		"pool a: 1 of 4 IPv4 in use (skipped: 10.0.0.0 is a node IP, and 2 more)");
+	allocator_counters(f.a, 0, &c);
+	assert_int_equal(c.capacity[FAM_V4], 1);
+	assert_int_equal(c.available[FAM_V4], 0);
+	set_nodes(&f, nodes, 1);
+	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.0.1");
 	assert_true(allocator_is_consistent(f.a));
 	allocator_free(f.a);
 }
@@ -348,8 +375,8 @@ static void check_pool_against_model(uint32_t seed)
 				  .avoid = avoid,
 				  .n_avoid = r[0] % 4,
 				  .avoid_buggy_ips = excluded};
-	const char *name = "n";
-	struct node_ips nodes = {&ips[r[1] % 32], &name, 1};
+	struct network_ip node = {ips[r[1] % 32]};
+	struct network_ips nodes = {&node, 1};
 
 	for (size_t i = 0; i < cfg.n_avoid; i++) {
 		unsigned first = r[2 + i] % 27, n = 1 + r[5 + i] % 6;
@@ -460,7 +487,8 @@ int main(void)
 		cmocka_unit_test(test_sharing),
 		cmocka_unit_test(test_priority_and_names),
 		cmocka_unit_test(test_avoided_and_nodes),
-		cmocka_unit_test(test_node_ips_are_allocated_last),
+		cmocka_unit_test(test_range_of_node_ips_is_allocated_last),
+		cmocka_unit_test(test_node_ips_among_other_ips_are_skipped),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_explain),
 		cmocka_unit_test(test_sharing_boundaries),

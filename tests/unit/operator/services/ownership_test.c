@@ -43,7 +43,15 @@
 #define BACKUP(ips) "'" ANNOTATION_LAST_IPS "':'" ips "'"
 #define EXTRAS      "'ip':'192.0.2.1','hostname':'h','ipMode':'Proxy','ports':[{'port':80}]"
 
-/* The pool is 192.0.2.1-192.0.2.3 and one IPv6 address. */
+#define REQUIRED   ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilyPolicy':'RequireDualStack'"
+#define PAIR(a, b) INGRESS("'ip':'" a "'},{'ip':'" b "'")
+#define FIXED      "198.51.100.2"
+#define OLD_V6     "2001:db8:9::1"
+
+/*
+ * The pool is 192.0.2.1-192.0.2.3 and one IPv6 address. The pool "fixed", 198.51.100.0/30, has
+ * autoAssign: false.
+ */
 static const struct test_case {
 	const char *name, *other, *web;
 	/* A substring of the expected patch, or NULL if the ingress list must not be written. */
@@ -133,7 +141,8 @@ static const struct test_case {
 	{"forged annotation is overwritten", NULL, WEB(BACKUP("192.0.2.3"), "", HAS(1)),
 	 BACKUP("192.0.2.1")},
 	{"backup", NULL, WEB(BACKUP("192.0.2.3"), "", ""), HAS(3)},
-	{"backup, one family left", NULL, WEB(BACKUP("192.0.2.3, 2001:db8::9"), DUAL, ""), HAS(3)},
+	{"backup, one family left", NULL, WEB(BACKUP("192.0.2.3, 2001:db8::9"), DUAL, ""),
+	 PAIR("192.0.2.3", "2001:db8::1")},
 	{"backup, wrong family", NULL, WEB(BACKUP("2001:db8::1"), "", ""), HAS(1)},
 	{"backup, malformed", NULL, WEB(BACKUP("192.0.2.3" HELD), "", ""), HAS(1)},
 	{"backup, Service has an IP", NULL, WEB(BACKUP("192.0.2.3"), "", HAS(1)), NULL},
@@ -163,6 +172,59 @@ static const struct test_case {
 	{"taken IP in the history stays out of the backup", OTHER("", "", HAS(3)),
 	 WEB(NO_SUCH_POOL, "", HISTORY("192.0.2.3" HELD "; 192.0.2.2" HELD, RECENTLY)),
 	 BACKUP("192.0.2.2")},
+	{"former IP in a pool on request", NULL,
+	 WEB("", "", HAS(1) "," HISTORY(FIXED HELD "; 192.0.2.1", RECENTLY)), NULL},
+	{"former IP in a pool on request is not reserved",
+	 OTHER("", "", HAS(1) "," HISTORY(FIXED HELD "; 192.0.2.1", RECENTLY)),
+	 WEB("", ",'loadBalancerIP':'" FIXED "'", ""), INGRESS("'ip':'" FIXED "'")},
+	{"former IP in a pool on request, after a second edit", NULL,
+	 WEB("", "", HAS(9) "," HISTORY(FIXED HELD "; 192.0.2.9", RECENTLY)), HAS(1)},
+	{"former IP in a pool on request, while pending", NULL,
+	 WEB("", "", HISTORY(FIXED HELD, RECENTLY)), INGRESS("'ip':'" FIXED "'")},
+	{"former IP in the requested pool", NULL,
+	 WEB("'" ANNOTATION_POOL "':'fixed'", "",
+	     INGRESS("'ip':'198.51.100.0'") "," HISTORY(FIXED HELD "; 198.51.100.0", RECENTLY)),
+	 INGRESS("'ip':'" FIXED "'")},
+	{"edit of a pool on request", NULL, WEB("'" ANNOTATION_FROM_POOL "':'fixed'", "", HAS(9)),
+	 "00Z) in pool fixed; 192.0.2.1'"},
+	{"undone edit of a pool on request", NULL,
+	 WEB("", "", HAS(1) "," HISTORY(FIXED HELD " in pool fixed; 192.0.2.1", RECENTLY)),
+	 INGRESS("'ip':'" FIXED "'")},
+	{"former IP in another pool on request", NULL,
+	 WEB("", "", HAS(1) "," HISTORY(FIXED HELD " in pool fix; 192.0.2.1", RECENTLY)), NULL},
+	{"new prefix, PreferDualStack", NULL, WEB(OURS, DUAL, PAIR("192.0.2.3", OLD_V6)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix, RequireDualStack", NULL, WEB(OURS, REQUIRED, PAIR("192.0.2.3", OLD_V6)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix in another pool", NULL, WEB(OURS, REQUIRED, PAIR(FIXED, OLD_V6)),
+	 PAIR(FIXED, "2001:db8::1")},
+	{"new prefix, shared", OTHER(OURS "," SHARES, REQUIRED, PAIR("192.0.2.3", OLD_V6)),
+	 WEB(OURS "," SHARES, REQUIRED, PAIR("192.0.2.3", OLD_V6)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix, while pending", NULL,
+	 WEB("", REQUIRED, HISTORY("192.0.2.3, " OLD_V6 HELD, RECENTLY)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix, with an older IPv4 address", NULL,
+	 WEB(OURS, REQUIRED,
+	     PAIR("192.0.2.3", OLD_V6) "," HISTORY(
+		     "192.0.2.2, 2001:db8:8::1" HELD "; 192.0.2.3, " OLD_V6, RECENTLY)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix, with a less preferred pair", NULL,
+	 WEB(OURS, REQUIRED,
+	     PAIR("192.0.2.3", OLD_V6) "," HISTORY(
+		     "192.0.2.3, " OLD_V6 "; 192.0.2.2, 2001:db8::1" HELD, RECENTLY)),
+	 PAIR("192.0.2.3", "2001:db8::1")},
+	{"new prefix is exhausted", OTHER("", DUAL, PAIR("192.0.2.1", "2001:db8::1")),
+	 WEB(OURS, REQUIRED, PAIR("192.0.2.3", OLD_V6)), CLEARED},
+	{"Unicode spaces in a request", NULL,
+	 WEB("'" ANNOTATION_IPS "':'\\u00a0192.0.2.2\\u3000,\\u20092001:db8::1\\u0085'", DUAL, ""),
+	 PAIR("192.0.2.2", "2001:db8::1")},
+	{"invisible character in a request", NULL,
+	 WEB("'" ANNOTATION_IPS "':'192.0.2.2\\u200b'", "", ""), "192.0.2.2\\\\u200b"},
+	{"invisible character in a new request", NULL,
+	 WEB("", ",'loadBalancerIP':'192.0.2.2\\u00a0'", HAS(1)), "192.0.2.2\\\\u00a0"},
+	{"invisible character in a pool name", NULL,
+	 WEB("'" ANNOTATION_POOL "':'pool\\u00a0'", "", ""), "pool\\\\u00a0"},
 };
 
 static char *double_quoted(const char *text)
@@ -228,14 +290,18 @@ static int setup(void **state)
 		decode(API_IPADDRESSPOOL,
 		       "{'metadata':{'namespace':'n','name':'pool','annotations':{'a':'\\u0000'}},"
 		       "'spec':{'addresses':['192.0.2.1-192.0.2.3','2001:db8::1/128']}}");
-	const struct ipaddresspool *pools[] = {pool};
-	struct objects objs = {.pools = pools, .n_pools = 1, .bgp_extras = ""};
+	struct ipaddresspool *fixed = decode(
+		API_IPADDRESSPOOL, "{'metadata':{'namespace':'n','name':'fixed'},"
+				   "'spec':{'addresses':['198.51.100.0/30'],'autoAssign':false}}");
+	const struct ipaddresspool *pools[] = {pool, fixed};
+	struct objects objs = {.pools = pools, .n_pools = 2, .bgp_extras = ""};
 	struct config_report *report;
 	struct config *cfg;
 
 	config_build(&objs, &(struct config_options){0}, &cfg, &report);
 	config_report_free(report);
 	api_object_free(&pool->obj);
+	api_object_free(&fixed->obj);
 	*state = cfg;
 	return 0;
 }

@@ -55,6 +55,7 @@ static const struct protection {
 	/* Another Service, if other_spec is set. */
 	const char *other_ns, *other_annotations, *other_spec, *other_status;
 	const char *annotations, *spec; /* of d/web */
+	enum network_role role;         /* of the protected IP; NETWORK_NODE stands for none */
 	bool control_plane, only_ipv4, other_is_pending;
 	bool two_pools; /* The other IP of d/web is in the unrestricted pool "open". */
 } protections[] = {
@@ -71,6 +72,8 @@ static const struct protection {
 	{"reserved in the namespace", BY(STATUS), "", "d", "", "", HISTORY("02"),
 	 .other_is_pending = true},
 	{"control plane", BY(STATUS), .control_plane = true},
+	{"gateway", BY(STATUS) | BY(REQUEST), .role = NETWORK_GATEWAY},
+	{"broadcast", BY(STATUS) | BY(REQUEST), .role = NETWORK_BROADCAST, .only_ipv4 = true},
 	{"avoidAddresses", BY(STATUS), ",'avoidAddresses':['$1','$2']"},
 	{"avoidBuggyIPs", 0, ",'avoidBuggyIPs':true", .only_ipv4 = true},
 	{"autoAssign", ALL & ~BY(AUTOMATIC) & ~BY(BACKUP), ",'autoAssign':false"},
@@ -207,6 +210,14 @@ static void protect(struct assigner *as, const struct protection *p, const struc
 		     service_new(theirs, p->other_ns, "other", p->other_annotations, spec,
 				 p->other_status),
 		     !p->other_is_pending);
+	}
+	if (p->role != NETWORK_NODE) {
+		struct network_ips network = {0};
+		struct ip ip;
+
+		assert_true(ip_parse(theirs->ip, &ip));
+		network_ips_add(&network, &ip, p->role, NULL);
+		assigner_set_network(as, &network);
 	}
 	if (!p->control_plane)
 		return;

@@ -739,6 +739,111 @@ static void test_control_plane_vip_is_reserved(void **ctx)
 	lab_free(lab);
 }
 
+/* ---- gateways and broadcast addresses ---- */
+
+#define STATE_KEY NS "/speaker-n"
+#define SKIPPED                                                                                    \
+	"no available IPs: pool pool: 0 of 2 IPv4 in use (skipped: 192.0.2.1 is a default "        \
+	"gateway, 192.0.2.3 is a broadcast address)"
+
+static void put_report(struct lab *lab, const char *health)
+{
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'namespace':'" NS "','name':'speaker-n'},"
+			  "'status':{'health':{'node':'n'%s}}}",
+			  health);
+
+	put(lab, API_CONFIGURATIONSTATE, text);
+}
+
+/* Returns a lab whose pool has 192.0.2.1 and 192.0.2.3. No ConfigurationState is listed yet. */
+static struct lab *network_lab_new(void)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *json;
+	} pool = POOL("'192.0.2.1/32','192.0.2.3/32'");
+	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
+	struct lab *lab = lab_new();
+
+	put(lab, pool.kind, pool.json);
+	put(lab, API_NODE, "{'metadata':{'name':'n'}}");
+	for (size_t i = reconcile_watched_kinds(lab->reconcile, subscriptions); i-- > 0;)
+		if (subscriptions[i].kind != API_CONFIGURATIONSTATE)
+			cache_set_listed(lab->cache, subscriptions[i].kind);
+	return lab;
+}
+
+static void test_allocation_does_not_wait_for_reports(void **ctx)
+{
+	struct lab *lab = network_lab_new();
+
+	(void)ctx;
+	put_service(lab, "a", "");
+	run(lab, 10 * MS);
+	expect(&lab->patches, "a: 192.0.2.1 Allocated; ");
+	/* Neither a /31 nor an IPv6 subnet has a broadcast address. */
+	put_report(lab, ",'subnets':['192.0.2.2/31','c000:200::/30','x'],'defaultGateways':['x']");
+	put_service(lab, "b", "");
+	run(lab, 100 * MS);
+	expect(&lab->patches, "b: 192.0.2.3 Allocated; ");
+	lab_free(lab);
+}
+
+static void test_report_outlasts_its_speaker_but_not_its_node(void **ctx)
+{
+	struct lab *lab = network_lab_new();
+
+	(void)ctx;
+	put_report(lab, ",'subnets':['192.0.2.0/30'],'defaultGateways':['192.0.2.1']");
+	cache_set_listed(lab->cache, API_CONFIGURATIONSTATE);
+	put_service(lab, "a", "");
+	run(lab, 100 * MS);
+	expect(&lab->patches, "a: - PoolExhausted; ");
+	expect(&lab->messages, SKIPPED);
+	cache_remove(lab->cache, API_CONFIGURATIONSTATE, STATE_KEY);
+	run(lab, 60 * S);
+	put_report(lab, "");
+	run(lab, 60 * S);
+	assert_null(strstr(buf_str(&lab->patches), "192"));
+	cache_remove(lab->cache, API_CONFIGURATIONSTATE, STATE_KEY);
+	cache_remove(lab->cache, API_NODE, "n");
+	run(lab, 60 * S);
+	assert_non_null(strstr(buf_str(&lab->patches), "a: 192.0.2.1 Allocated; "));
+	lab_free(lab);
+}
+
+static void put_pending(struct lab *lab, const char *reason, const char *message)
+{
+	_cleanup_free_ char *text = xasprintf(
+		"{'metadata':{'namespace':'d','name':'a'},'spec':{" LB "},'status':{'conditions':[{"
+		"'type':'metallb.io/Allocated','status':'False','reason':'%s','message':'%s'}]}}",
+		reason, message);
+
+	put(lab, API_SERVICE, text);
+}
+
+static void test_new_leader_recalls_the_skipped_ips(void **ctx)
+{
+	struct lab *lab = network_lab_new();
+
+	(void)ctx;
+	put_pending(lab, "PoolExhausted", SKIPPED);
+	run(lab, 100 * MS);
+	assert_null(strstr(buf_str(&lab->patches), "192"));
+	put_report(lab, ",'subnets':['192.0.2.0/24'],'defaultGateways':['192.0.2.1']");
+	cache_set_listed(lab->cache, API_CONFIGURATIONSTATE);
+	run(lab, 60 * S);
+	assert_non_null(strstr(buf_str(&lab->patches), "a: 192.0.2.3 Allocated; "));
+	lab_free(lab);
+
+	lab = network_lab_new();
+	put_pending(lab, "NoMatchingPool", "pool " SKIPPED " is invalid or does not exist");
+	run(lab, 100 * MS);
+	expect(&lab->patches, "a: 192.0.2.1 Allocated; ");
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -757,6 +862,9 @@ int main(void)
 		cmocka_unit_test(test_external_ips_change_moves_claim),
 		cmocka_unit_test(test_dropped_conditions),
 		cmocka_unit_test(test_control_plane_vip_is_reserved),
+		cmocka_unit_test(test_allocation_does_not_wait_for_reports),
+		cmocka_unit_test(test_report_outlasts_its_speaker_but_not_its_node),
+		cmocka_unit_test(test_new_leader_recalls_the_skipped_ips),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

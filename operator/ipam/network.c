@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "operator/ipam/network.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "metallb/xalloc.h"
+
+#define POINT_TO_POINT_LEN 31
+
+void network_ips_add(struct network_ips *list, const struct ip *ip, enum network_role role,
+		     const char *node)
+{
+	ARRAY_GROW(list->items, list->n, list->cap);
+	list->items[list->n++] = (struct network_ip){*ip, role, node ? xstrdup(node) : NULL};
+}
+
+void network_ips_add_node(struct network_ips *list, const struct node *node)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < node->addresses.n; i++)
+		if (ip_parse(node->addresses.items[i], &ip))
+			network_ips_add(list, &ip, NETWORK_NODE, node->obj.meta.name);
+}
+
+void network_ips_add_report(struct network_ips *list, const struct configuration_state *state)
+{
+	struct prefix subnet;
+	struct ip ip;
+
+	for (size_t i = 0; i < state->gateways.n; i++)
+		if (ip_parse(state->gateways.items[i], &ip))
+			network_ips_add(list, &ip, NETWORK_GATEWAY, NULL);
+	for (size_t i = 0; i < state->subnets.n; i++) {
+		if (!prefix_parse(state->subnets.items[i], &subnet) || subnet.ip.family != IP_V4 ||
+		    subnet.len >= POINT_TO_POINT_LEN)
+			continue;
+		ip = prefix_last(&subnet);
+		network_ips_add(list, &ip, NETWORK_BROADCAST, NULL);
+	}
+}
+
+void network_ips_add_described(struct network_ips *list, const char *text)
+{
+	for (enum network_role role = NETWORK_BROADCAST; role <= NETWORK_GATEWAY; role++) {
+		_cleanup_free_ char *suffix = xasprintf(" is %s", network_role_text(role));
+
+		for (const char *end = text; (end = strstr(end, suffix)); end++) {
+			const char *space = memrchr(text, ' ', (size_t)(end - text));
+			struct ip ip;
+
+			if (space && ip_parse_n(space + 1, (size_t)(end - space - 1), &ip))
+				network_ips_add(list, &ip, role, NULL);
+		}
+	}
+}
+
+/* Orders by IP, then by node name. Entries without a node come last. */
+static int entry_cmp(const void *x, const void *y)
+{
+	const struct network_ip *a = x, *b = y;
+	int c = ip_cmp(&a->ip, &b->ip);
+
+	if (c != 0)
+		return c;
+	return a->node && b->node ? strcmp(a->node, b->node) : !a->node - !b->node;
+}
+
+void network_ips_sort(struct network_ips *list)
+{
+	size_t last = 0;
+
+	if (list->n == 0)
+		return;
+	qsort(list->items, list->n, sizeof(*list->items), entry_cmp);
+	for (size_t i = 1; i < list->n; i++) {
+		if (!ip_eq(&list->items[last].ip, &list->items[i].ip)) {
+			list->items[++last] = list->items[i];
+			continue;
+		}
+		list->items[last].role = MAX(list->items[last].role, list->items[i].role);
+		free(list->items[i].node);
+	}
+	list->n = last + 1;
+}
+
+void network_ips_fini(struct network_ips *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		free(list->items[i].node);
+	free(list->items);
+	*list = (struct network_ips){0};
+}
+
+bool network_ips_equal(const struct network_ips *a, const struct network_ips *b)
+{
+	for (size_t i = 0; a->n == b->n && i < a->n; i++)
+		if (entry_cmp(&a->items[i], &b->items[i]) != 0 ||
+		    a->items[i].role != b->items[i].role)
+			return false;
+	return a->n == b->n;
+}
+
+size_t network_ips_within(const struct network_ips *list, const struct ip_range *range,
+			  size_t *first)
+{
+	const size_t size = sizeof(*list->items), offset = offsetof(struct network_ip, ip);
+
+	*first = ip_lower_bound(list->items, list->n, size, offset, &range->first);
+	return ip_upper_bound(list->items, list->n, size, offset, &range->last) - *first;
+}
+
+const struct network_ip *network_ips_find(const struct network_ips *list, const struct ip *ip)
+{
+	size_t i;
+
+	return network_ips_within(list, &(struct ip_range){*ip, *ip}, &i) ? &list->items[i] : NULL;
+}
+
+const char *network_role_text(enum network_role role)
+{
+	static const char *const text[] = {
+		[NETWORK_NODE] = "a node IP",
+		[NETWORK_BROADCAST] = "a broadcast address",
+		[NETWORK_GATEWAY] = "a default gateway",
+	};
+
+	return text[role];
+}
+
+void network_ip_describe(const struct network_ip *entry, struct buf *out)
+{
+	char text[IP_STR_MAX];
+
+	buf_printf(out, "%s is %s", ip_format(&entry->ip, text), network_role_text(entry->role));
+}
