@@ -171,7 +171,7 @@ static void state_changed(struct reconcile *r, const char *key,
 			  const struct configuration_state *before,
 			  const struct configuration_state *after)
 {
-	if (!after && strcmp(before->obj.meta.name, "controller") == 0) {
+	if (before && !after && strcmp(before->obj.meta.name, "controller") == 0) {
 		config_state_deleted(r->state);
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 	} else if (network_reports_update(&r->reports, key, after)) {
