@@ -4,7 +4,8 @@
 import concurrent.futures
 import os
 
-from tests.e2e.lab import SHARING, SYSTEM, in_range, ingress_of
+from tests.e2e.ipam.services import allocation
+from tests.e2e.lab import SHARING, SYSTEM, in_range
 
 POOL_ANNOTATION = "metallb.io/ip-allocated-from-pool"
 MANY = 500 if os.environ.get("METALLB_SOAK") else 100
@@ -13,10 +14,6 @@ MANY = 500 if os.environ.get("METALLB_SOAK") else 100
 def create_services(lab, names):
     with concurrent.futures.ThreadPoolExecutor(8) as threads:
         list(threads.map(lab.service, names))
-
-
-def allocation(lab):
-    return {item["metadata"]["name"]: ingress_of(item) for item in lab.api.list("Service", lab.namespace)}
 
 
 def all_in(lab, count, *ranges):

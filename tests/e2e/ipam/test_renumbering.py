@@ -9,7 +9,7 @@ import time
 
 from tests.e2e.cli.plugin import plugin
 from tests.e2e.docs.steps import paste, step
-from tests.e2e.ipam.test_ipam_pools import allocation
+from tests.e2e.ipam.services import allocation
 from tests.e2e.lab import SHARING, SYSTEM, in_range
 
 
