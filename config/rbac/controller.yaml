@@ -125,6 +125,7 @@ rules:
       - bgpadvertisements
       - bgppeers
       - communities
+      - configurationstates
       - ipaddresspools
       - l2advertisements
     verbs: [list, watch]

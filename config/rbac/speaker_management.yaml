@@ -78,10 +78,6 @@ rules:
     resources: [networkpolicies]
     resourceNames: [canary]
     verbs: [create, delete, list, patch, watch]
-  # Collect the data plane errors that the speakers report.
-  - apiGroups: [metallb.io]
-    resources: [configurationstates]
-    verbs: [list, watch]
   # Confirm that all announcements are withdrawn before deleting the speakers.
   - apiGroups: [metallb.io]
     resources: [servicebgpstatuses, servicel2statuses]

@@ -123,6 +123,7 @@ rules:
       - bgpadvertisements
       - bgppeers
       - communities
+      - configurationstates
       - ipaddresspools
       - l2advertisements
     verbs: [list, watch]
