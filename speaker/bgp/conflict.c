@@ -81,7 +81,7 @@ void bgp_peer_checked(struct bgp_peer *p, const char *duplicate_of,
 	p->check_at = conflict ? now + BGP_CONFLICT_RECHECK : USEC_NEVER;
 	if (conflict) {
 		conflict_explain(p, reason);
-		bgp_peer_close_gracefully(p, reason, now);
+		bgp_peer_close_gracefully(p, BGP_CEASE_RESET, reason, now);
 		bgp_peer_attempt_failed(p, reason, now);
 	}
 	if (conflict == p->conflict_reported && had_daemon == bgp_peer_has_daemon(p))

@@ -63,18 +63,6 @@ bool bgp_error_is_cease(const struct bgp_error *e, uint8_t subcode)
 	return e->subcode == subcode;
 }
 
-void bgp_error_wrap_hard(struct bgp_error *e)
-{
-	assert(e->code == BGP_ERR_CEASE);
-	if (e->data_len > sizeof(e->data) - 2)
-		e->data_len = 0; /* Drop the text to make room for the code and subcode. */
-	memmove(e->data + 2, e->data, e->data_len);
-	e->data[0] = e->code;
-	e->data[1] = e->subcode;
-	e->data_len = (uint16_t)(e->data_len + 2);
-	e->subcode = BGP_CEASE_HARD_RESET;
-}
-
 static const char *const code_names[] = {
 	[BGP_ERR_HEADER] = "Message Header Error",
 	[BGP_ERR_OPEN] = "OPEN Message Error",

@@ -92,8 +92,6 @@ void bgp_error_format(const struct bgp_error *e, char out[BGP_TEXT_MAX]);
 void bgp_error_set_cease(struct bgp_error *e, uint8_t subcode, const char *text);
 /* Reports whether a NOTIFICATION is this Cease, alone or inside a Hard Reset. */
 bool bgp_error_is_cease(const struct bgp_error *e, uint8_t subcode);
-/* Encapsulates a Cease in a Hard Reset (RFC 8538 section 3). */
-void bgp_error_wrap_hard(struct bgp_error *e);
 
 enum bgp_frame { BGP_FRAME_MORE, BGP_FRAME_OK, BGP_FRAME_BAD };
 /*

@@ -144,7 +144,7 @@ static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 	p->up = NULL;
 	p->last_transition = now;
 	p->families = 0;
-	p->gr = p->gr_notification = false;
+	p->gr = false;
 	p->refresh = 0;
 	bgp_rib_stop(&p->rib);
 	snprintf(p->down_reason, sizeof(p->down_reason), "%s", detail);
@@ -256,17 +256,14 @@ static void fill_tx(struct bgp_peer *p, usec_t now)
 	}
 }
 
-static void cease(struct bgp_peer *p, uint8_t subcode, const char *reason, bool hard, usec_t now)
+void bgp_peer_cease(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now)
 {
 	struct bgp_error e;
 	struct bgp_fsm_input in = {.error = &e};
 
-	for (size_t i = 0; i < BGP_CONNS; i++) {
-		bgp_error_set_cease(&e, subcode, reason);
-		if (hard && &p->conn[i] == p->up && p->gr_notification)
-			bgp_error_wrap_hard(&e);
+	bgp_error_set_cease(&e, subcode, reason);
+	for (size_t i = 0; i < BGP_CONNS; i++)
 		bgp_peer_step(p, &p->conn[i], BGP_EV_STOP, &in, reason, now);
-	}
 }
 
 static void drained(struct bgp_peer *p, usec_t now)
@@ -276,7 +273,7 @@ static void drained(struct bgp_peer *p, usec_t now)
 	bgp_rib_set(&p->rib, NULL, 0);
 	if (p->close_after_drain) {
 		p->enabled = false;
-		cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, true, now);
+		bgp_peer_cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, now);
 	}
 	bgp_peer_event(p, BGP_EVENT_DRAINED, "%s", p->drain_reason);
 }
@@ -473,7 +470,7 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 	if (ip_eq(&p->remote, addr) && p->ifindex == ifindex)
 		return;
 	if (p->remote.family != IP_NONE) {
-		cease(p, BGP_CEASE_CONFIG, "the neighbor on the interface changed", false, now);
+		bgp_peer_cease(p, BGP_CEASE_CONFIG, "the neighbor on the interface changed", now);
 		p->foreign = (struct bgp_foreign){.checked = true};
 	}
 	p->check_at = now;
@@ -488,24 +485,37 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 void bgp_peer_stop(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now)
 {
 	p->enabled = false;
-	cease(p, subcode, reason, subcode != BGP_CEASE_CONFIG, now);
+	bgp_peer_cease(p, subcode, reason, now);
 	bgp_peer_flush(p, now);
 }
 
-void bgp_peer_close_gracefully(struct bgp_peer *p, const char *reason, usec_t now)
+void bgp_peer_close_gracefully(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now)
 {
-	if (p->up && p->gr)
-		bgp_peer_step(p, p->up, BGP_EV_TCP_FAILS, NULL, reason, now);
-	cease(p, BGP_CEASE_RESET, reason, false, now);
+	for (size_t i = 0; p->cfg.graceful_restart && i < BGP_CONNS; i++) {
+		struct bgp_conn *c = &p->conn[i];
+
+		/* The router may still retain the routes of the previous session. */
+		if (c->fsm.state == BGP_ST_OPENSENT ||
+		    (c->fsm.state >= BGP_ST_OPENCONFIRM && c->peer_open.caps.gr))
+			bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, reason, now);
+	}
+	bgp_peer_cease(p, subcode, reason, now);
+}
+
+void bgp_peer_hand_over(struct bgp_peer *p, const char *reason, usec_t now)
+{
+	p->enabled = false;
+	bgp_peer_close_gracefully(p, BGP_CEASE_CONFIG, reason, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_shutdown(struct bgp_peer *p, const char *reason, usec_t now)
 {
 	p->enabled = false;
 	if (p->drain == BGP_DRAIN_GSHUT || p->drain == BGP_DRAIN_WITHDRAW)
-		cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, true, now);
+		bgp_peer_cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, now);
 	else
-		bgp_peer_close_gracefully(p, reason, now);
+		bgp_peer_close_gracefully(p, BGP_CEASE_RESET, reason, now);
 	bgp_peer_flush(p, now);
 }
 
@@ -554,8 +564,6 @@ void bgp_peer_bfd(struct bgp_peer *p, bool up, usec_t now)
 	if (!up && p->up) {
 		p->bfd_failed = true;
 		bgp_error_set_cease(&e, BGP_CEASE_BFD_DOWN, "BFD session down");
-		if (p->gr_notification)
-			bgp_error_wrap_hard(&e);
 		bgp_peer_step(p, p->up, BGP_EV_AUTO_STOP, &in, "BFD: the path to the peer is down",
 			      now);
 	} else if (up && out->state == BGP_ST_IDLE &&

@@ -82,7 +82,7 @@ struct bgp_peer {
 	/* Negotiated for the established session. */
 	struct bgp_encoding enc;
 	unsigned families;
-	bool gr, gr_notification;
+	bool gr;
 
 	struct bgp_rib rib;
 	enum bgp_drain_step drain;
@@ -139,6 +139,8 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 void bgp_peer_flush(struct bgp_peer *p, usec_t now);
 /* Closes all connections with the given Cease subcode and does not reconnect. */
 void bgp_peer_stop(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
+/* Stops the peer for a successor with the same router; see bgp_peer_close_gracefully(). */
+void bgp_peer_hand_over(struct bgp_peer *p, const char *reason, usec_t now);
 /* Stops the peer for a process restart; see bgp_router_shutdown(). */
 void bgp_peer_shutdown(struct bgp_peer *p, const char *reason, usec_t now);
 /* Starts gracefully withdrawing all routes from one peer; see bgp_router_drain(). */
@@ -158,8 +160,13 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now);
 
 /* ---- internal to peer.c, session.c, conflict.c and explain.c ---- */
-/* Closes all connections so that a graceful restart helper retains the routes. */
-void bgp_peer_close_gracefully(struct bgp_peer *p, const char *reason, usec_t now);
+/* Closes all connections with the given Cease subcode, upon which the router removes the routes. */
+void bgp_peer_cease(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
+/*
+ * Closes all connections without a NOTIFICATION, so that a graceful restart helper retains the
+ * routes. Sends the given Cease instead if either side is known to lack graceful restart.
+ */
+void bgp_peer_close_gracefully(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
 /* Records and reports why there is no session. Repeats are rate-limited. */
 void bgp_peer_attempt_failed(struct bgp_peer *p, const char *detail, usec_t now);
 /* Describes a connection error for the user. `error` is a positive errno, or 0 for EOF. */

@@ -80,12 +80,17 @@ static size_t pick_peers(struct bgp_router *r, const struct bgp_peer_config *pee
 	return accepted;
 }
 
-static void remove_peer(struct bgp_router *r, struct bgp_peer *p, uint8_t subcode,
-			const char *reason, usec_t now)
+/* Keeps a stopped peer until its sockets are closed. */
+static void retire_peer(struct bgp_router *r, struct bgp_peer *p)
 {
-	bgp_peer_stop(p, subcode, reason, now);
 	ARRAY_GROW(r->closing, r->n_closing, r->cap_closing);
 	r->closing[r->n_closing++] = p;
+}
+
+static void remove_peer(struct bgp_router *r, struct bgp_peer *p, usec_t now)
+{
+	bgp_peer_stop(p, BGP_CEASE_DECONFIGURED, "the peer was removed from the configuration", now);
+	retire_peer(r, p);
 }
 
 static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_config *cfg,
@@ -99,14 +104,23 @@ static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_con
 }
 
 /*
- * Reports whether the node has left the old peer's router, or returns to it as another neighbor.
- * A graceful restart helper must then delete the routes, which no session will refresh.
+ * Reports whether the node has left the old peer's router, or a changed value of the node makes it
+ * return as another neighbor. The router must then delete the routes, which no session will refresh.
  */
-static bool has_moved(const struct bgp_peer *old, const struct bgp_peer *p)
+static bool has_moved(const struct bgp_peer *old, const struct bgp_peer_config *cfg)
 {
-	return p->cfg.per_node &&
-	       (!ip_eq(&old->remote, &p->remote) || !ip_eq(&old->cfg.source, &p->cfg.source) ||
-		strcmp(old->cfg.interface, p->cfg.interface) != 0);
+	const struct ip *address = &cfg->address;
+	bool discovered = address->family == IP_NONE;
+
+	if (*cfg->unresolved || strcmp(old->cfg.vrf, cfg->vrf) != 0)
+		return true;
+	if (old->cfg.per_node_source && cfg->per_node_source &&
+	    !ip_eq(&old->cfg.source, &cfg->source))
+		return true;
+	if ((discovered || ip_is_link_local(address)) &&
+	    strcmp(old->cfg.interface, cfg->interface) != 0)
+		return true;
+	return !discovered && !ip_eq(&old->remote, address);
 }
 
 static bool has_same_endpoints(const struct bgp_peer_config *a, const struct bgp_peer_config *b)
@@ -120,6 +134,7 @@ static bool has_same_endpoints(const struct bgp_peer_config *a, const struct bgp
 static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 				    const struct bgp_peer_config *cfg, usec_t now)
 {
+	static const char reason[] = "the peer's configuration changed";
 	struct bgp_peer *p;
 
 	if (bgp_peer_config_same_session(&old->cfg, cfg)) {
@@ -131,8 +146,11 @@ static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 	p->counters = old->counters;
 	if (has_same_endpoints(&old->cfg, &p->cfg))
 		p->foreign = old->foreign;
-	remove_peer(r, old, has_moved(old, p) ? BGP_CEASE_DECONFIGURED : BGP_CEASE_CONFIG,
-		    "the peer's configuration changed", now);
+	if (has_moved(old, &p->cfg))
+		bgp_peer_stop(old, BGP_CEASE_DECONFIGURED, reason, now);
+	else
+		bgp_peer_hand_over(old, reason, now);
+	retire_peer(r, old);
 	if (!r->draining) {
 		bgp_rib_fini(&p->rib);
 		bgp_rib_move(&p->rib, &old->rib);
@@ -152,16 +170,14 @@ void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *pe
 	fresh = xreallocarray(NULL, n ? n : 1, sizeof(*fresh));
 	for (size_t i = 0; i < n; i++) {
 		while (old < r->n_peers && strcmp(r->peers[old]->cfg.name, sorted[i]->name) < 0)
-			remove_peer(r, r->peers[old++], BGP_CEASE_DECONFIGURED,
-				    "the peer was removed from the configuration", now);
+			remove_peer(r, r->peers[old++], now);
 		if (old < r->n_peers && strcmp(r->peers[old]->cfg.name, sorted[i]->name) == 0)
 			fresh[i] = change_peer(r, r->peers[old++], sorted[i], now);
 		else
 			fresh[i] = add_peer(r, sorted[i], now);
 	}
 	while (old < r->n_peers)
-		remove_peer(r, r->peers[old++], BGP_CEASE_DECONFIGURED,
-			    "the peer was removed from the configuration", now);
+		remove_peer(r, r->peers[old++], now);
 	free(r->peers);
 	r->peers = fresh;
 	r->n_peers = n;

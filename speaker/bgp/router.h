@@ -32,9 +32,11 @@ void bgp_router_init(struct bgp_router *r, const struct random_source *random,
 void bgp_router_fini(struct bgp_router *r);
 
 /*
- * Replaces the set of peers. Sessions with unchanged parameters stay up. Removed peers get
- * Cease/Peer De-configured. Changed peers get Cease/Other Configuration Change and reconnect with
- * the same routes. Invalid peers are treated as removed and reported with BGP_EVENT_REJECTED.
+ * Replaces the set of peers. Sessions with unchanged parameters stay up. Removed peers, and the
+ * routers that a changed peer leaves, get Cease/Peer De-configured. Other changed sessions close
+ * without a NOTIFICATION if they have graceful restart, or else with Cease/Other Configuration
+ * Change. Changed peers reconnect with the same routes. Invalid peers are treated as removed and
+ * reported with BGP_EVENT_REJECTED.
  */
 void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			  usec_t now);

@@ -94,7 +94,6 @@ static void bgp_peers_set(struct static_plan *p, const struct static_member *sel
 	for (size_t i = 0; i < p->cfg->n_bgp_peers; i++) {
 		bgp_peer_config_build(&p->cfg->bgp_peers[i], BACKEND_NATIVE, &peers[i]);
 		peers[i].restart_s = (uint16_t)(p->cfg->restart_grace / USEC_PER_SEC);
-		peers[i].no_graceful_notification = true;
 		if (self->bgp_source.family == peers[i].address.family)
 			peers[i].source = self->bgp_source;
 	}

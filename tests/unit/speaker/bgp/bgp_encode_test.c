@@ -289,8 +289,6 @@ static void test_cease(void **state)
 	(void)state;
 	bgp_error_set_cease(&e, BGP_CEASE_SHUTDOWN, "a");
 	assert_notification(&e, MARKER "0017 03 06 02 01 61");
-	bgp_error_wrap_hard(&e);
-	assert_notification(&e, MARKER "0019 03 06 09 06 02 01 61");
 	bgp_error_set_cease(&e, BGP_CEASE_RESET, "ab");
 	assert_notification(&e, MARKER "0018 03 06 04 02 6162");
 	bgp_error_set_cease(&e, BGP_CEASE_CONFIG, "ab");
@@ -304,16 +302,15 @@ static void test_long_shutdown_communication(void **state)
 	static const struct {
 		int ascii;
 		const char *tail;
-		size_t len,
-			hard_len; /* octets of data, before and after wrapping in a Hard Reset */
+		size_t len; /* octets of data */
 	} cases[] = {
-		{253, "", 254, 256},
-		{254, "", 255, 2},
-		{255, "", 256, 2},
-		{256, "", 256, 2},
-		{253, "\xc3\xa9x", 256, 2},
-		{254, "\xc3\xa9", 255, 2},
-		{253, "\xe2\x82\xac", 254, 256},
+		{253, "", 254},
+		{254, "", 255},
+		{255, "", 256},
+		{256, "", 256},
+		{253, "\xc3\xa9x", 256},
+		{254, "\xc3\xa9", 255},
+		{253, "\xe2\x82\xac", 254},
 	};
 
 	(void)state;
@@ -327,8 +324,6 @@ static void test_long_shutdown_communication(void **state)
 		bgp_error_format(&e, formatted);
 		/* The data without its length octet, between two quotation marks. */
 		assert_int_equal(strlen(strchr(formatted, '"')), cases[i].len - 1 + 2);
-		bgp_error_wrap_hard(&e);
-		assert_int_equal(e.data_len, cases[i].hard_len);
 	}
 }
 

@@ -258,8 +258,8 @@ static void test_drain_closes_the_session(void **state)
 	expect(w, "open keepalive update eor");
 	bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 	run_until(w, w->now + WAIT);
-	/* Hard Reset (6/9): a graceful restart helper must not keep the routes. */
-	expect(w, "gshut withdraw 6/9");
+	/* A graceful restart helper keeps no routes after a NOTIFICATION. */
+	expect(w, "gshut withdraw 6/2");
 	assert_null(w->peer->up);
 	run_until(w, w->now + 600 * USEC_PER_SEC);
 	expect(w, "");
@@ -358,7 +358,7 @@ static void test_shutdown(void **state)
 	for (int drains = 0; drains < 2; drains++)
 		for (int gr = 0; gr < 2; gr++) {
 			static const char *const expected[2][2] = {{"6/4", ""},
-								   {"gshut 6/2", "gshut 6/9"}};
+								   {"gshut 6/2", "gshut 6/2"}};
 			struct fixture *w = fixture_new(gr);
 
 			set_routes(w, 2);

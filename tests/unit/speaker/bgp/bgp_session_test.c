@@ -74,11 +74,10 @@ static void test_own_open(void **state)
 	s->cfg.address = ip_of("2001:db8::2");
 	restart(s);
 	establish(s);
-	assert_true(caps->gr_restarting && caps->gr_notification && caps->v4_over_v6);
+	assert_true(caps->gr_restarting && !caps->gr_notification && caps->v4_over_v6);
 	assert_true(caps->gr_time_s == 120 && caps->gr_forwarding == BOTH_FAMILIES);
 
 	/* Only the first session of a process sets the Restart State bit. */
-	s->cfg.no_graceful_notification = true;
 	s->cfg.families = BGP_FAMILY_V6;
 	configure(s);
 	connect_out(s);
@@ -218,22 +217,21 @@ static void test_one_family(void **state)
 	}
 }
 
-/* A Hard Reset (6/9) is sent only if both sides have graceful restart with the N bit. */
+/* A BFD failure sends a plain Cease, even if the router sets the N bit. */
 static void test_graceful_restart_negotiation(void **state)
 {
 	struct session *s = *state;
 
-	for (unsigned bits = 0; bits < 16; bits++) {
+	for (unsigned bits = 0; bits < 8; bits++) {
 		s->cfg.graceful_restart = bits & 1;
 		s->remote.caps.gr = bits & 2;
 		s->remote.caps.gr_notification = bits & 4;
-		s->cfg.no_graceful_notification = bits & 8;
 		restart_established(s);
 		assert_int_equal(status(s).graceful_restart, (bits & 3) == 3);
 		bgp_peer_bfd(s->peer, true, s->now);
 		expect_sent(s, 0, "");
 		bgp_peer_bfd(s->peer, false, s->now);
-		expect_sent(s, 0, bits == 7 ? "6/9 close" : "6/10 close");
+		expect_sent(s, 0, "6/10 close");
 		expect_events(s, "down: BFD: the path to the peer is down\n");
 	}
 }
