@@ -37,6 +37,7 @@ struct netlink {
 	ev_timer retry;
 	enum dump dump;
 	bool dump_again;   /* The current dump is inconsistent and must be repeated. */
+	bool congested;    /* The kernel may be dropping notifications; see dump_start(). */
 	bool carrier_lost; /* A link has lost its carrier in the current batch. */
 	unsigned seq;
 	uint8_t *buf;
@@ -64,9 +65,15 @@ static void dump_request(struct netlink *nl, uint16_t type)
 	}
 }
 
+/*
+ * After an overrun, the queue holds outdated notifications, and the kernel drops new ones without
+ * another error until the queue is empty. Both have ended when the reply to the next request has
+ * been read, so only the dump after that one is reliable.
+ */
 static void dump_start(struct netlink *nl)
 {
-	nl->dump_again = false;
+	nl->dump_again = nl->congested;
+	nl->congested = false;
 	nl->dump = DUMP_LINKS;
 	links_dump_begin(nl->links);
 	dump_request(nl, RTM_GETLINK);
@@ -177,6 +184,7 @@ static bool receive_one(struct netlink *nl, bool *changed, int *error)
 		return true;
 	if (errno == ENOBUFS || errno == ENOSPC) {
 		log_warn("netlink: receive buffer overrun, resyncing", NULL);
+		nl->congested = true;
 		dump_repeat(nl);
 		return true;
 	}
@@ -208,6 +216,7 @@ static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)revents;
 	ev_timer_stop(loop, w);
+	nl->congested = true; /* A full queue can be what failed the request. */
 	if (nl->dump == DUMP_NONE)
 		dump_start(nl);
 }
