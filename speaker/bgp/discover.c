@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ICMPv6 sockets for discovering unnumbered peers, one per interface. See ra.h.
+ * Discovers unnumbered peers from the subnet of their interface, and with one ICMPv6 socket per
+ * interface. See ra.h and unnumbered.c.
  */
 #include <errno.h>
 #include <netinet/icmp6.h>
@@ -22,14 +23,20 @@ static bool is_unnumbered(const struct bgp_peer *p)
 static void notify_peers(struct bgp_discovery *d)
 {
 	struct bgp_router *r = &d->bgp->router;
+	struct bgp_discovered found = {.ifindex = links_find_by_name(d->bgp->links, d->interface)};
+	bool changed = false;
 
+	found.ipv4 = links_other_end(d->bgp->links, found.ifindex);
+	if (found.ifindex == d->ifindex)
+		found.link_local = d->neighbor.addr;
 	for (size_t i = 0; i < r->n_peers; i++) {
 		struct bgp_peer *p = r->peers[i];
 
 		if (is_unnumbered(p) && strcmp(p->cfg.interface, d->interface) == 0)
-			bgp_peer_discovered(p, &d->neighbor.addr, d->ifindex, clock_now());
+			changed |= bgp_peer_discovered(p, &found, clock_now());
 	}
-	bgp_listeners_update(d->bgp);
+	if (changed)
+		bgp_listeners_update(d->bgp);
 }
 
 static int hop_limit_of(struct msghdr *m)
@@ -215,8 +222,7 @@ void bgp_discoveries_update(struct bgp *b)
 			continue;
 		d = discovery_get(b, p->cfg.interface);
 		d->used = true;
-		if (d->neighbor.addr.family != IP_NONE)
-			notify_peers(d);
+		notify_peers(d);
 	}
 	list_for_each_safe (pos, tmp, &b->discoveries) {
 		struct bgp_discovery *d = container_of(pos, struct bgp_discovery, link);

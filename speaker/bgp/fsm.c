@@ -71,6 +71,13 @@ void bgp_fsm_arm_idle(struct bgp_fsm *f, usec_t now)
 	f->timer[BGP_TIMER_IDLE_HOLD] = now + idle_hold_time(f);
 }
 
+void bgp_fsm_retry_now(struct bgp_fsm *f, usec_t now)
+{
+	assert(f->state == BGP_ST_IDLE && f->failures > 0);
+	f->failures--;
+	f->timer[BGP_TIMER_IDLE_HOLD] = now;
+}
+
 static void arm_hold(struct bgp_fsm *f, usec_t now)
 {
 	f->timer[BGP_TIMER_HOLD] = f->hold_s ? now + f->hold_s * USEC_PER_SEC : USEC_NEVER;

@@ -101,5 +101,7 @@ usec_t bgp_fsm_deadline(const struct bgp_fsm *f);
 bool bgp_fsm_due(const struct bgp_fsm *f, usec_t now, enum bgp_fsm_event *ev);
 /* Starts the IdleHoldTimer with the current backoff. The FSM must be in Idle. */
 void bgp_fsm_arm_idle(struct bgp_fsm *f, usec_t now);
+/* Schedules a retry immediately, and does not count the failure that led to Idle. */
+void bgp_fsm_retry_now(struct bgp_fsm *f, usec_t now);
 
 #endif

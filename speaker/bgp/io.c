@@ -133,6 +133,7 @@ struct bgp_router *bgp_router(struct bgp *b)
 
 void bgp_links_changed(struct bgp *b)
 {
+	bgp_discoveries_update(b);
 	if (bgp_listeners_close_stale(b) || *b->listen_error.msg)
 		bgp_listeners_update(b);
 	for (size_t i = 0; i < b->router.n_peers; i++) {

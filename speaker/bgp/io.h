@@ -106,7 +106,10 @@ bool bgp_listeners_close_stale(struct bgp *b);
 usec_t bgp_conflicts_check(struct bgp *b);
 
 /* ---- discover.c ---- */
-/* Starts discovery on interfaces that have an unnumbered peer, and stops it on the others. */
+/*
+ * Starts discovery on interfaces that have an unnumbered peer, and stops it on the others. Call it
+ * after the peers or the interfaces have changed.
+ */
 void bgp_discoveries_update(struct bgp *b);
 /* Stops unnumbered peer discovery on all interfaces. */
 void bgp_discoveries_free(struct bgp *b);

@@ -196,7 +196,9 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev,
 		   const struct bgp_fsm_input *in, const char *detail, usec_t now)
 {
+	bool before_open = c->fsm.state <= BGP_ST_OPENSENT && ev != BGP_EV_OPEN_ERR;
 	unsigned acts = bgp_fsm_step(&c->fsm, ev, in, now);
+	bool failed = (acts & BGP_ACT_DROP) && ev != BGP_EV_COLLISION_DUMP;
 	const char *reason = detail;
 
 	if (!reason && acts & BGP_ACT_NOTIFY)
@@ -204,8 +206,10 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 
 	if (acts & BGP_ACT_DOWN)
 		session_down(p, reason ? reason : "closed", now);
-	else if ((acts & BGP_ACT_DROP) && reason && ev != BGP_EV_COLLISION_DUMP)
+	else if (failed && reason && !p->is_fallback)
 		connection_failed(p, c, reason, now);
+	if (failed && before_open && ev != BGP_EV_STOP && c == &p->conn[0])
+		bgp_peer_try_alternate(p, now);
 	if (acts & BGP_ACT_NOTIFY)
 		send_notification(p, c);
 	if (acts & BGP_ACT_DROP) {
@@ -460,24 +464,6 @@ usec_t bgp_peer_deadline(const struct bgp_peer *p)
 	if (p->drain == BGP_DRAIN_GSHUT || p->drain == BGP_DRAIN_WITHDRAW)
 		t = MIN(t, p->drain_at);
 	return t;
-}
-
-void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifindex, usec_t now)
-{
-	char text[IP_STR_MAX];
-
-	assert(p->cfg.address.family == IP_NONE);
-	if (ip_eq(&p->remote, addr) && p->ifindex == ifindex)
-		return;
-	if (p->remote.family != IP_NONE) {
-		bgp_peer_cease(p, BGP_CEASE_CONFIG, "the neighbor on the interface changed", now);
-		p->foreign = (struct bgp_foreign){.checked = true};
-	}
-	p->check_at = now;
-	p->remote = *addr;
-	p->ifindex = ifindex;
-	bgp_peer_event(p, BGP_EVENT_NEIGHBOR, "%s", ip_format(addr, text));
-	bgp_peer_flush(p, now);
 }
 
 /* ---- control ---- */

@@ -25,6 +25,13 @@ struct bgp_local {
 	struct ip v4, v6; /* the interface's best address of each family, or IP_NONE */
 };
 
+/* The neighbor on an interface. An unknown address is IP_NONE. */
+struct bgp_discovered {
+	struct ip link_local; /* from a router advertisement */
+	unsigned ifindex;
+	struct ip ipv4; /* the other end of a /30 or /31 subnet */
+};
+
 struct bgp_conn {
 	struct bgp_fsm fsm;
 	bool is_open; /* A socket exists; it may still be connecting. */
@@ -66,6 +73,8 @@ struct bgp_peer {
 	struct bgp_fsm_params params;
 	struct ip remote; /* cfg.address, or discovered; IP_NONE while cfg.unresolved is set */
 	unsigned ifindex; /* scope of a discovered link-local address */
+	struct ip alternate; /* the other discovered address, or IP_NONE; see unnumbered.c */
+	bool is_fallback;    /* `alternate` has just failed, and its error is the one to report. */
 	bool enabled;
 	struct bgp_conn conn[BGP_CONNS];
 	struct bgp_conn *up;    /* the established connection, or NULL */
@@ -131,8 +140,11 @@ void bgp_peer_sent(struct bgp_peer *p, size_t conn, size_t n, usec_t now);
 void bgp_peer_tick(struct bgp_peer *p, usec_t now);
 /* Returns when to call bgp_peer_tick(), or USEC_NEVER if no timer is running. */
 usec_t bgp_peer_deadline(const struct bgp_peer *p);
-/* Sets the address of an unnumbered peer, or IP_NONE if lost. A change resets the session. */
-void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifindex, usec_t now);
+/*
+ * Sets the possible addresses of an unnumbered peer. Resets the session if its address is no longer
+ * among them. Returns whether they changed.
+ */
+bool bgp_peer_discovered(struct bgp_peer *p, const struct bgp_discovered *found, usec_t now);
 
 /* ---- control ---- */
 /* Generates UPDATEs after a change to the RIB. */
@@ -159,7 +171,11 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 /* Applies a configuration for which bgp_peer_config_same_session() is true. */
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now);
 
-/* ---- internal to peer.c, session.c, conflict.c and explain.c ---- */
+/* ---- internal to peer.c, session.c, conflict.c, explain.c and unnumbered.c ---- */
+/* Switches to the alternate address, if any, after an outgoing connection failed without an OPEN. */
+void bgp_peer_try_alternate(struct bgp_peer *p, usec_t now);
+/* Records that the current address has sent an OPEN. */
+void bgp_peer_confirm_address(struct bgp_peer *p);
 /* Closes all connections with the given Cease subcode, upon which the router removes the routes. */
 void bgp_peer_cease(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
 /*

@@ -469,19 +469,20 @@ static void listener_set_keys(struct bgp *b, struct bgp_listener *l)
 	table_init(&l->keys);
 	for (size_t i = 0; i < b->router.n_peers; i++) {
 		const struct bgp_peer *p = b->router.peers[i];
-		int family = p->remote.family == IP_V6 ? AF_INET6 : AF_INET;
+		enum ip_family family = l->family == AF_INET6 ? IP_V6 : IP_V4;
+		/* An unnumbered peer can switch to its alternate address at any time. */
+		const struct ip *ip = p->remote.family == family ? &p->remote : &p->alternate;
 
-		if (p->remote.family == IP_NONE || family != l->family || !*p->cfg.password ||
-		    strcmp(p->cfg.vrf, l->vrf) != 0)
+		if (ip->family != family || !*p->cfg.password || strcmp(p->cfg.vrf, l->vrf) != 0)
 			continue;
-		int r = bgp_sockopt_set_md5(l->fd, &p->remote, p->cfg.password);
+		int r = bgp_sockopt_set_md5(l->fd, ip, p->cfg.password);
 
 		if (r < 0) {
-			listener_key_failed(&p->remote, -r);
+			listener_key_failed(ip, -r);
 			continue;
 		}
-		table_set_n(&l->keys, &p->remote, sizeof(p->remote), l);
-		table_del_n(&old, &p->remote, sizeof(p->remote));
+		table_set_n(&l->keys, ip, sizeof(*ip), l);
+		table_del_n(&old, ip, sizeof(*ip));
 	}
 	table_for_each (&old, e) {
 		struct ip obsolete;

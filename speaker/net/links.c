@@ -731,6 +731,22 @@ struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_fa
 	return best;
 }
 
+struct ip links_other_end(const struct links *l, unsigned ifindex)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	for (size_t i = 0; link && i < link->n_addrs; i++) {
+		struct ip ip = link->addrs[i].ip;
+		unsigned prefix = link->addrs[i].prefix, host = ip.b[3] % 4u;
+
+		if (ip.family != IP_V4 || (prefix != 31 && (prefix != 30 || host == 0 || host == 3)))
+			continue;
+		ip.b[3] ^= prefix == 31 ? 1 : 3;
+		return ip;
+	}
+	return (struct ip){0};
+}
+
 struct ip links_link_local(const struct links *l, unsigned ifindex)
 {
 	const struct link_ *link = link_find(l, ifindex);

@@ -117,6 +117,8 @@ bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, st
 struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_family family);
 /* Reports whether `ip` is directly connected, also by a link-local or point-to-point address. */
 bool links_is_on_link(const struct links *l, unsigned ifindex, const struct ip *ip);
+/* Returns the other host of the link's first /30 or /31 IPv4 subnet, or IP_NONE. */
+struct ip links_other_end(const struct links *l, unsigned ifindex);
 /* Returns the link's usable IPv6 link-local address, or IP_NONE. */
 struct ip links_link_local(const struct links *l, unsigned ifindex);
 /* Reports whether the address is configured on any link that has carrier. */

@@ -98,11 +98,11 @@ static void test_another_interface_ends_the_wait(void **state)
 	s->cfg.address = (struct ip){0};
 	s->cfg.interface = "eth1";
 	configure(s);
-	bgp_peer_discovered(s->peer, &neighbor, 1, s->now);
+	bgp_peer_discovered(s->peer, &(struct bgp_discovered){neighbor, 1}, s->now);
 	daemon_confirm(s);
 	s->cfg.interface = "eth2";
 	configure(s);
-	bgp_peer_discovered(s->peer, &neighbor, 2, s->now);
+	bgp_peer_discovered(s->peer, &(struct bgp_discovered){neighbor, 2}, s->now);
 	check(s, NULL);
 	assert_true(will_connect(s));
 }
