@@ -71,8 +71,8 @@ struct bgp_peer {
 	struct bgp_shared_state *shared;
 	struct bgp_peer_config cfg; /* strings owned */
 	struct bgp_fsm_params params;
-	struct ip remote; /* cfg.address, or discovered; IP_NONE while cfg.unresolved is set */
-	unsigned ifindex; /* scope of a discovered link-local address */
+	struct ip remote;    /* cfg.address, or discovered; IP_NONE while cfg.unresolved is set */
+	unsigned ifindex;    /* scope of a discovered link-local address */
 	struct ip alternate; /* the other discovered address, or IP_NONE; see unnumbered.c */
 	bool is_fallback;    /* `alternate` has just failed, and its error is the one to report. */
 	bool enabled;
@@ -172,7 +172,8 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now);
 
 /* ---- internal to peer.c, session.c, conflict.c, explain.c and unnumbered.c ---- */
-/* Switches to the alternate address, if any, after an outgoing connection failed without an OPEN. */
+/* Switches to the alternate address, if any, after an outgoing connection failed without an OPEN.
+ */
 void bgp_peer_try_alternate(struct bgp_peer *p, usec_t now);
 /* Records that the current address has sent an OPEN. */
 void bgp_peer_confirm_address(struct bgp_peer *p);

@@ -89,7 +89,8 @@ static void retire_peer(struct bgp_router *r, struct bgp_peer *p)
 
 static void remove_peer(struct bgp_router *r, struct bgp_peer *p, usec_t now)
 {
-	bgp_peer_stop(p, BGP_CEASE_DECONFIGURED, "the peer was removed from the configuration", now);
+	bgp_peer_stop(p, BGP_CEASE_DECONFIGURED, "the peer was removed from the configuration",
+		      now);
 	retire_peer(r, p);
 }
 
@@ -105,7 +106,8 @@ static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_con
 
 /*
  * Reports whether the node has left the old peer's router, or a changed value of the node makes it
- * return as another neighbor. The router must then delete the routes, which no session will refresh.
+ * return as another neighbor. The router must then delete the routes, which no session will
+ * refresh.
  */
 static bool has_moved(const struct bgp_peer *old, const struct bgp_peer_config *cfg)
 {

@@ -739,7 +739,8 @@ struct ip links_other_end(const struct links *l, unsigned ifindex)
 		struct ip ip = link->addrs[i].ip;
 		unsigned prefix = link->addrs[i].prefix, host = ip.b[3] % 4u;
 
-		if (ip.family != IP_V4 || (prefix != 31 && (prefix != 30 || host == 0 || host == 3)))
+		if (ip.family != IP_V4 ||
+		    (prefix != 31 && (prefix != 30 || host == 0 || host == 3)))
 			continue;
 		ip.b[3] ^= prefix == 31 ? 1 : 3;
 		return ip;

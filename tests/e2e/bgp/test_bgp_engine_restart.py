@@ -40,9 +40,13 @@ def refresh_without_loss(matrix, cell, community):
 
 
 def test_dead_node_loses_its_route_after_the_hold_time(session):
+    """As the BGP guide says, GoBGP is the exception: its hold timer starts a graceful restart even without the N bit."""
     matrix, cell, _ = session
     matrix.local_ns.ip(f"route add blackhole {cell.remote4}/32")
-    matrix.router.wait_no_route(cell.prefixes[0], HOLD_S + 6)
+    if matrix.kind == "gobgp":
+        wait_for("a stale route", lambda: matrix.router.route(cell.prefixes[0])["stale"], HOLD_S + 6)
+    else:
+        matrix.router.wait_no_route(cell.prefixes[0], HOLD_S + 6)
 
 
 def test_restart_loses_no_route(session):
