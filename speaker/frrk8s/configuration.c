@@ -193,9 +193,11 @@ static void add_password(json_object *o, const struct config_peer *p, bool pass_
 static json_object *neighbor_json(const struct frr_input *in, const struct config_peer *p,
 				  struct arena *a, struct text_list *all)
 {
+	/* FRR and frr-k8s reject a local ASN that equals the router's, which changes nothing. */
+	uint32_t local_asn = p->local_asn == p->my_asn ? 0 : p->local_asn;
 	json_object *o =
 		json_new("{'asn'?:%p, 'dynamicASN'?:%s, 'localASN'?:%p}", optional_asn(p->peer_asn),
-			 p->dynamic_asn, optional_asn(p->local_asn));
+			 p->dynamic_asn, optional_asn(local_asn));
 
 	json_set(o, "{'sourceaddress'?:%p, 'address'?:%p, 'interface'?:%s, 'port':%d}",
 		 optional_ip(&p->source_address), optional_ip(&p->address), p->interface, p->port);

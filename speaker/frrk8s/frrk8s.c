@@ -15,9 +15,10 @@
 #include "metallb/xalloc.h"
 #include "speaker/frrk8s/sync.h"
 
-#define DEBOUNCE     (100 * USEC_PER_MSEC) /* debounces writes */
-#define KEY_OBJECT   "object"
-#define KEY_OBSOLETE "leftovers"
+#define DEBOUNCE        (100 * USEC_PER_MSEC) /* debounces writes */
+#define KEY_OBJECT      "object"
+#define KEY_OBSOLETE    "leftovers"
+#define REASON_REJECTED "FRRConfigurationRejected"
 #define CRD_MISSING_MESSAGE                                                                        \
 	"no BGP session: the API server has no FRRConfiguration (frrk8s.metallb.io/v1beta1); "     \
 	"install frr-k8s, or use the native or frr backend"
@@ -42,6 +43,7 @@ struct frrk8s {
 	json_object *obsolete;  /* the next obsolete object to delete, or NULL */
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
+	bool isolated; /* Despite `problem`, the routes of the accepted sessions are written. */
 	bool clean;    /* No objects remain from a previous backend or namespace. */
 	bool found;    /* Such an object existed, even if no speaker wrote it. */
 	bool takeover; /* Those objects may be deleted. */
@@ -56,10 +58,19 @@ static void problem_set(struct frrk8s *f, const char *reason, const char *text)
 	free(f->problem);
 	f->problem = text ? xstrdup(text) : NULL;
 	f->problem_reason = reason;
+	f->isolated = false;
 	if (text)
 		log_error("failed to write FRRConfiguration", "name", f->name, "namespace", f->ns,
 			  "error", text, NULL);
 	f->o.on_problem(f->o.user, reason, text);
+}
+
+static void isolated_set(struct frrk8s *f, bool isolated)
+{
+	if (f->isolated == isolated)
+		return;
+	f->isolated = isolated;
+	f->o.on_problem(f->o.user, f->problem_reason, f->problem);
 }
 
 static void on_state(void *user, const char *error)
@@ -69,8 +80,23 @@ static void on_state(void *user, const char *error)
 	/* The informer logs all other errors, which are not specific to this resource. */
 	if (error && kube_informer_is_not_served(f->informer))
 		problem_set(f, "FRRConfigurationMissing", CRD_MISSING_MESSAGE);
-	else if (!error)
+	else if (!error && !frr_sync_has_rejected(&f->sync))
 		problem_set(f, NULL, NULL);
+}
+
+/*
+ * Reevaluates a rejection once nothing remains to write: either the rejected change was reverted,
+ * or everything else has been written.
+ */
+static void rejection_update(struct frrk8s *f)
+{
+	if (!f->problem || strcmp(f->problem_reason, REASON_REJECTED) != 0 ||
+	    frr_sync_next(&f->sync) != FRR_NOTHING)
+		return;
+	if (!frr_sync_has_rejected(&f->sync))
+		problem_set(f, NULL, NULL);
+	else
+		isolated_set(f, f->sync.desired != NULL);
 }
 
 static const char *verb_name(enum write_verb verb)
@@ -97,11 +123,15 @@ static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube
 		frr_sync_done(&f->sync, in_flight, verb == WRITER_DELETE ? NULL : result->body);
 		log_info("FRRConfiguration written", "step", verb_name(verb), "name", f->name,
 			 "namespace", f->ns, NULL);
-		problem_set(f, NULL, NULL);
+		if (!frr_sync_has_rejected(&f->sync))
+			problem_set(f, NULL, NULL);
 	} else if (result->status == 409 || (verb == WRITER_UPDATE && result->status == 404)) {
 		log_debug("FRRConfiguration was modified concurrently", "name", f->name, NULL);
 	} else if (result->status >= 400 && result->status < 429) {
-		problem_set(f, "FRRConfigurationRejected", result->message);
+		if (in_flight)
+			frr_sync_rejected(&f->sync, in_flight, clock_now());
+		problem_set(f, REASON_REJECTED, result->message);
+		isolated_set(f, f->isolated && frr_sync_has_rejected(&f->sync));
 	} else {
 		log_warn("failed to write FRRConfiguration, retrying", "name", f->name, "error",
 			 result->message, NULL);
@@ -119,11 +149,13 @@ static void spec_log(json_object *spec)
 	json_object_put(masked);
 }
 
-static void next_object(struct frrk8s *f, struct write_request *step)
+static void next_object(struct frrk8s *f, usec_t now, struct write_request *step)
 {
+	step->requeue_at = frr_sync_tick(&f->sync, now);
 	enum frr_step desired = frr_sync_next(&f->sync);
 	json_object *body;
 
+	rejection_update(f);
 	if (!f->informer || !kube_informer_is_synced(f->informer) || desired == FRR_NOTHING)
 		return;
 	step->ref = (struct kube_ref){&resource, f->ns, f->name, NULL};
@@ -157,16 +189,22 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 	};
 	json_object *spec = frr_configuration_spec(&in);
 
-	if (f->problem && n_peers > 0)
-		f->o.on_problem(f->o.user, f->problem_reason, f->problem);
 	if (frr_sync_set_desired(&f->sync, spec))
 		writer_enqueue(f->writer, KEY_OBJECT);
+	rejection_update(f);
+	if (f->problem && n_peers > 0)
+		f->o.on_problem(f->o.user, f->problem_reason, f->problem);
 	json_object_put(spec);
 }
 
 const char *frrk8s_problem(const struct frrk8s *f)
 {
 	return f->problem;
+}
+
+bool frrk8s_is_blocked(const struct frrk8s *f)
+{
+	return f->problem && !f->isolated;
 }
 
 bool frrk8s_is_deleted(const struct frrk8s *f)
@@ -257,11 +295,10 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 {
 	struct frrk8s *f = user;
 
-	(void)now;
 	if (strcmp(key, KEY_OBSOLETE) == 0)
 		next_obsolete(f, step);
 	else
-		next_object(f, step);
+		next_object(f, now, step);
 }
 
 static void on_response(void *user, const char *key, enum write_verb verb,

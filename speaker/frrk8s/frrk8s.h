@@ -40,6 +40,8 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 		const struct announce_route *const *routes, size_t n_routes);
 /* Returns why the FRRConfiguration cannot be written (borrowed), or NULL. */
 const char *frrk8s_problem(const struct frrk8s *f);
+/* Reports whether that problem affects all routes, and not only some session changes. */
+bool frrk8s_is_blocked(const struct frrk8s *f);
 /* Reports whether the cache has no FRRConfiguration for this node. */
 bool frrk8s_is_deleted(const struct frrk8s *f);
 /* Reports whether an object of a previous backend or namespace waits for frrk8s_take_over(). */

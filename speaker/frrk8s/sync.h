@@ -12,7 +12,9 @@
 
 #include <stdbool.h>
 
+#include "metallb/clock.h"
 #include "metallb/keys.h"
+#include "speaker/frrk8s/rejections.h"
 
 struct json_object;
 
@@ -25,10 +27,13 @@ enum frr_step { FRR_NOTHING, FRR_CREATE, FRR_UPDATE, FRR_DELETE };
 struct frr_sync {
 	const char *ns, *name;        /* borrowed */
 	bool has_desired;             /* The desired state is known. */
-	struct json_object *desired;  /* desired spec; NULL if the object should not exist */
+	struct json_object *wanted;   /* the spec from frr_sync_set_desired() */
+	struct json_object *desired;  /* `wanted` without rejected changes; NULL for no object */
 	struct json_object *observed; /* observed object; NULL if it does not exist */
 	/* The spec of the last write, as sent and as returned by the API server. */
 	struct json_object *sent, *stored;
+	struct frr_rejections rejections;
+	usec_t retry_at, retry_delay; /* when to send the rejected changes again */
 };
 
 /* Releases all JSON references. */
@@ -43,6 +48,15 @@ enum frr_step frr_sync_next(const struct frr_sync *s);
 struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step);
 /* Records a successful write: the spec sent and the object returned, both NULL for FRR_DELETE. */
 void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response);
+/* Records that the write of `sent` was rejected. The next writes omit its session changes. */
+void frr_sync_rejected(struct frr_sync *s, struct json_object *sent, usec_t now);
+/* Reports whether the desired spec has a session that is not written because it was rejected. */
+bool frr_sync_has_rejected(const struct frr_sync *s);
+/*
+ * Includes the rejected changes again if they are due and all other changes are written. Call it
+ * before frr_sync_next(). Returns when to call it again at the latest, or USEC_NEVER.
+ */
+usec_t frr_sync_tick(struct frr_sync *s, usec_t now);
 /* Reports whether the object's FRR_WRITER_ANNOTATION is FRR_WRITER. */
 bool frr_object_is_ours(struct json_object *object);
 /*

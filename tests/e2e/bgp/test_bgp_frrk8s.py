@@ -12,7 +12,7 @@ import pytest
 
 from tests.cluster.kube import ApiError
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
-    MY_ASN, POOL4, POOL6, host_prefix, paths, peer, router_fixture, serve, set_backend, statuses,
+    MY_ASN, POOL4, POOL6, host_prefix, paths, peer, replace_speaker, router_fixture, serve, set_backend, statuses,
 )
 from tests.e2e.bgp.bgp_traffic import set_withdraw
 from tests.e2e.bgp.frrk8s import NodeFrr
@@ -21,6 +21,7 @@ from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM
 
 OTHER = "frr-k8s-system"
+CONFLICT = "conflicting neighbor"
 WRITE_S = 2  # for the other speakers to write their objects after the first has
 
 
@@ -278,6 +279,78 @@ def test_line_breaks_reach_no_frrconfiguration(crd_installed, lab):
         assert {neighbor_of(spec)["address"] for spec in wait_specs(lab, bool, "the objects").values()} == {"192.0.2.2"}
     finally:
         lab.api.delete("Secret", "broken", SYSTEM)
+
+
+@pytest.fixture
+def conflicts_denied(crd_installed, lab):
+    """Stands in for frr-k8s's webhook, which denies a neighbor that conflicts with another FRRConfiguration. Here, that is
+    any neighbor with ebgpMultiHop. Yields a function that ends the conflict.
+    """
+    kinds = "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"
+    rule = {"apiGroups": ["frrk8s.metallb.io"], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE"], "resources": ["frrconfigurations"]}
+    check = {"expression": "!object.spec.bgp.routers.exists(r, r.neighbors.exists(n, has(n.ebgpMultiHop)))", "message": CONFLICT}
+    parts = {"matchConstraints": {"resourceRules": [rule]}, "validations": [check]}, {"policyName": "conflict", "validationActions": ["Deny"]}
+    lab.cluster.apply(*({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "conflict"}, "spec": spec}
+                        for kind, spec in zip(kinds, parts)))
+    time.sleep(3)  # The API server loads policies asynchronously.
+
+    def resolve():
+        lab.cluster.kubectl("delete", "--ignore-not-found", ",".join(kinds), "conflict")
+
+    yield resolve
+    resolve()
+
+
+def edit_peer(lab, name="tor", **spec):
+    lab.api.patch("BGPPeer", name, {"spec": spec}, SYSTEM)
+
+
+def test_reverted_edit_clears_its_error(conflicts_denied, lab):
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack")
+    wait_specs(lab, lambda spec: prefixes_of(spec) != [[]], "the route")
+    edit_peer(lab, ebgpMultiHop=True)
+    wait_output(lab, ["status"], 1, CONFLICT)
+    edit_peer(lab, ebgpMultiHop=None)
+    wait_output(lab, ["status"], 0, "3 nodes to BGP peer tor")
+
+
+def test_denied_peer_blocks_no_other_change(conflicts_denied, lab):
+    def wait_neighbors(expected, timeout=20):
+        def found(spec):
+            return {n["address"]: (n["toAdvertise"]["allowed"].get("prefixes", []), "ebgpMultiHop" in n)
+                    for bgp_router in spec["bgp"]["routers"] for n in bgp_router["neighbors"]}
+
+        wait_specs(lab, lambda spec: found(spec) == expected, f"the neighbors {expected}", timeout=timeout)
+
+    peer(lab, "192.0.2.1")
+    wait_neighbors({"192.0.2.1": ([], False)})
+    edit_peer(lab, ebgpMultiHop=True)
+    wait_output(lab, ["status"], 1, CONFLICT)
+    routes = [host_prefix(vip) for vip in serve(lab, [POOL4], "SingleStack")]
+    wait_neighbors({"192.0.2.1": (routes, False)})
+    lab.wait(lambda: "not announced" not in cli(lab.cluster, "status")[1].lower(), 30, "status to report only the conflict")
+    peer(lab, "192.0.2.2", "second")
+    wait_neighbors({"192.0.2.1": (routes, False), "192.0.2.2": (routes, False)})
+    replace_speaker(lab.cluster, lab.cluster.nodes[0], 60)
+    lab.api.delete("Service", "web", lab.namespace)
+    wait_neighbors({"192.0.2.1": ([], False), "192.0.2.2": ([], False)})
+    wait_output(lab, ["status"], 1, CONFLICT)
+    conflicts_denied()
+    wait_neighbors({"192.0.2.1": ([], True), "192.0.2.2": ([], False)}, 60)
+    wait_output(lab, ["status"], 0)
+
+
+def test_deleted_secret_is_no_longer_referenced(crd_installed, lab):
+    """frr-k8s updates no peer of a node while one refers to a missing Secret."""
+    lab.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "gone", "namespace": SYSTEM},
+                    "type": "kubernetes.io/basic-auth", "stringData": {"password": "x"}})
+    try:
+        peer(lab, "192.0.2.1", passwordSecret={"name": "gone"})
+        wait_specs(lab, lambda spec: neighbor_of(spec)["passwordSecret"], "the reference")
+    finally:
+        lab.api.delete("Secret", "gone", SYSTEM)
+    wait_specs(lab, lambda spec: (neighbor_of(spec)["passwordSecret"], neighbor_of(spec).get("password")) == ({}, "x"), "the last password")
 
 
 def test_external_namespace_and_another_backend(crd_installed, lab, router):

@@ -451,6 +451,121 @@ static void test_body(void **state)
 	frr_sync_fini(&s);
 }
 
+/* ---- rejected writes ---- */
+
+#define PEER_A       PEER("a", "peerASN: 1, peerAddress: 192.0.2.1")
+#define PEER_A_EDIT  PEER("a", "peerASN: 2, peerAddress: 192.0.2.1")
+#define PEER_A_MOVED PEER("a", "peerASN: 1, peerAddress: 192.0.2.9")
+#define PEER_B       PEER("b", "peerASN: 3, peerAddress: 192.0.2.2")
+
+static const struct route no_routes[] = {{0}};
+static const struct route two_routes[] = {{"198.51.100.1/32"}, {"2001:db8::1/128"}, {0}};
+
+static void want_peers(struct frr_sync *s, const char *yaml, const struct route *routes)
+{
+	_cleanup_(json_putp) json_object *spec = spec_of(yaml, routes, false);
+
+	frr_sync_set_desired(s, spec);
+}
+
+/* Requires the next write to have exactly these peers and routes, and lets it succeed. */
+static void accept_write(struct frr_sync *s, const char *yaml, const struct route *routes)
+{
+	_cleanup_(json_putp) json_object *spec = spec_of(yaml, routes, false);
+	_cleanup_(json_putp) json_object *object = json_new("{'spec':%p}", json_object_get(spec));
+
+	assert_int_not_equal(frr_sync_next(s), FRR_NOTHING);
+	if (!json_object_equal(spec, s->desired))
+		fail_msg("got %s", json_object_to_json_string(s->desired));
+	frr_sync_done(s, s->desired, object);
+	frr_sync_set_observed(s, object);
+	assert_int_equal(frr_sync_next(s), FRR_NOTHING);
+}
+
+static void reject_write(struct frr_sync *s, usec_t now)
+{
+	_cleanup_(json_putp) json_object *sent = json_object_get(s->desired);
+
+	assert_int_not_equal(frr_sync_next(s), FRR_NOTHING);
+	frr_sync_rejected(s, sent, now);
+}
+
+static void reject_edit(struct frr_sync *s, const char *before, const char *after)
+{
+	want_peers(s, before, no_routes);
+	accept_write(s, before, no_routes);
+	want_peers(s, after, no_routes);
+	reject_write(s, 0);
+	assert_true(frr_sync_has_rejected(s));
+}
+
+static void test_rejected_edit_blocks_nothing_else(void **state)
+{
+	_cleanup_(frr_sync_fini) struct frr_sync s = {0};
+
+	(void)state;
+	reject_edit(&s, PEER_A, PEER_A_EDIT);
+	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
+	want_peers(&s, PEER_A_EDIT PEER_B, two_routes);
+	accept_write(&s, PEER_A PEER_B, two_routes);
+	assert_int_equal(frr_sync_tick(&s, 0), USEC_PER_SEC);
+	frr_sync_tick(&s, USEC_PER_SEC);
+	reject_write(&s, USEC_PER_SEC);
+	assert_int_equal(frr_sync_tick(&s, USEC_PER_SEC), 3 * USEC_PER_SEC);
+	want_peers(&s, PEER_A_EDIT, no_routes);
+	frr_sync_tick(&s, 3 * USEC_PER_SEC); /* The retry does not delay a withdrawal. */
+	accept_write(&s, PEER_A, no_routes);
+	frr_sync_tick(&s, 3 * USEC_PER_SEC);
+	accept_write(&s, PEER_A_EDIT, no_routes);
+	assert_false(frr_sync_has_rejected(&s));
+}
+
+static void test_rejected_peer_is_omitted(void **state)
+{
+	_cleanup_(frr_sync_fini) struct frr_sync s = {0};
+
+	(void)state;
+	reject_edit(&s, PEER_A, PEER_A PEER_B);
+	want_peers(&s, PEER_A PEER_B, two_routes);
+	accept_write(&s, PEER_A, two_routes);
+	want_peers(&s, PEER_A, two_routes);
+	assert_false(frr_sync_has_rejected(&s));
+	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
+}
+
+static void test_rejected_address_keeps_the_old_neighbor(void **state)
+{
+	_cleanup_(frr_sync_fini) struct frr_sync s = {0};
+
+	(void)state;
+	reject_edit(&s, PEER_A PEER_B, PEER_A_MOVED PEER_B);
+	assert_non_null(strstr(json_object_to_json_string(s.desired), "192.0.2.1"));
+	want_peers(&s, PEER_B, no_routes);
+	accept_write(&s, PEER_B, no_routes);
+}
+
+static void test_rejected_family_gets_no_routes(void **state)
+{
+	static const char dual[] =
+		PEER("a", "peerASN: 1, peerAddress: 192.0.2.1, dualStackAddressFamily: true");
+	_cleanup_(frr_sync_fini) struct frr_sync s = {0};
+
+	(void)state;
+	reject_edit(&s, PEER_A, dual);
+	want_peers(&s, dual, two_routes);
+	assert_null(strstr(json_object_to_json_string(s.desired), "2001:db8"));
+}
+
+static void test_local_asn_of_the_router_is_omitted(void **state)
+{
+	_cleanup_(json_putp) json_object *spec =
+		spec_of(PEER("a", "peerASN: 64512, localASN: 64512, peerAddress: 192.0.2.1"),
+			no_routes, false);
+
+	(void)state;
+	assert_null(strstr(json_object_to_json_string(spec), "localASN"));
+}
+
 static void test_writer_of_an_unmarked_object(void **state)
 {
 	static const struct {
@@ -484,6 +599,11 @@ int main(void)
 		cmocka_unit_test(test_no_peers_and_redaction),
 		cmocka_unit_test(test_lifecycle),
 		cmocka_unit_test(test_body),
+		cmocka_unit_test(test_rejected_edit_blocks_nothing_else),
+		cmocka_unit_test(test_rejected_peer_is_omitted),
+		cmocka_unit_test(test_rejected_address_keeps_the_old_neighbor),
+		cmocka_unit_test(test_rejected_family_gets_no_routes),
+		cmocka_unit_test(test_local_asn_of_the_router_is_omitted),
 		cmocka_unit_test(test_writer_of_an_unmarked_object),
 	};
 
