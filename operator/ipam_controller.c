@@ -6,6 +6,7 @@
 #include "metallb/cache_watch.h"
 #include "metallb/config_errors.h"
 #include "metallb/xalloc.h"
+#include "operator/install/render.h"
 #include "operator/metrics.h"
 #include "operator/peers/peer_status.h"
 
@@ -23,6 +24,8 @@ struct ipam_controller {
 	struct cache_watch *watch;
 	struct peer_status *peers;
 	struct writer *peer_writer;
+	struct cache *speaker_cache; /* NULL until `peers` needs the speaker pods */
+	struct cache_watch *speaker_watch;
 	/* Lists the Nodes again, because the table-format Node watch omits secondary IPs. */
 	ev_timer relist_timer;
 	struct writer *writers[RECONCILE_TARGET_COUNT];
@@ -190,10 +193,36 @@ static void enqueue_peer(void *user, const char *key)
 	writer_enqueue(ctl->peer_writer, key);
 }
 
+static void on_speaker(void *user, enum api_kind kind, const char *key, void *before, void *after)
+{
+	const struct ipam_controller *ctl = user;
+
+	(void)kind;
+	(void)key;
+	peer_status_speaker_changed(ctl->peers, after ? after : before);
+}
+
+static const struct cache *speakers_get(void *user)
+{
+	struct ipam_controller *ctl = user;
+	const struct cache_subscription pods = {API_POD, ctl->spec.ns, RENDER_SELECTOR};
+	struct cache_spec spec = {.subscriptions = &pods,
+				  .n_subscriptions = 1,
+				  .on_change = on_speaker,
+				  .user = ctl,
+				  .on_listed = on_listed};
+
+	if (!ctl->speaker_cache) {
+		ctl->speaker_cache = cache_new(&spec);
+		ctl->speaker_watch = cache_watch_new(ctl->spec.client, ctl->speaker_cache);
+	}
+	return ctl->speaker_cache;
+}
+
 static void start_peer_status(struct ipam_controller *ctl)
 {
-	ctl->peers = peer_status_new(
-		&(struct peer_status_spec){ctl->spec.ns, clock_wall, enqueue_peer, ctl});
+	ctl->peers = peer_status_new(&(struct peer_status_spec){ctl->spec.ns, clock_wall,
+								enqueue_peer, ctl, speakers_get});
 	struct writer_spec spec = peer_status_writer_spec(ctl->peers);
 
 	spec.may_write = ctl->spec.may_write;
@@ -250,12 +279,14 @@ struct ipam_controller *ipam_controller_free(struct ipam_controller *ctl)
 	metric_clear(operator_metrics.config_stale);
 	metric_clear(operator_metrics.config_invalid);
 	cache_watch_free(ctl->watch);
+	cache_watch_free(ctl->speaker_watch);
 	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
 		writer_free(ctl->writers[i]);
 	writer_free(ctl->peer_writer);
 	peer_status_free(ctl->peers);
 	reconcile_free(ctl->reconcile);
 	cache_free(ctl->cache);
+	cache_free(ctl->speaker_cache);
 	free(ctl);
 	return NULL;
 }

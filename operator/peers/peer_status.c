@@ -16,6 +16,9 @@
 
 #define NODE_ERRORS_MAX 5 /* nodes that status.nodeErrors names */
 
+/* How long a node may lack a speaker pod while the DaemonSet replaces it. */
+#define SPEAKER_GRACE (30 * USEC_PER_SEC)
+
 #define PEER    "peer "
 #define SESSION "session "
 
@@ -28,6 +31,7 @@ struct peer_status {
 	 * correct even though the kubelet is down.
 	 */
 	struct table marked;
+	struct table orphans; /* name of a session without a speaker -> usec_t, when to delete it */
 };
 
 /* ---- cache updates ---- */
@@ -41,10 +45,12 @@ static void enqueue(const struct peer_status *p, const char *prefix, const char 
 
 static void enqueue_session(struct peer_status *p, const struct bgp_session_status *s, bool deleted)
 {
-	if (deleted)
+	if (deleted) {
 		table_del(&p->marked, s->obj.meta.name);
-	else
+		table_del(&p->orphans, s->obj.meta.name);
+	} else {
 		enqueue(p, SESSION, s->obj.meta.name);
+	}
 	enqueue(p, PEER, s->peer);
 }
 
@@ -68,8 +74,14 @@ void peer_status_changed(struct peer_status *p, enum api_kind kind, const char *
 		enqueue(p, PEER, ((const struct api_object *)after)->meta.name);
 	else if (kind == API_BGPSESSION)
 		enqueue_session(p, after ? after : before, !after);
-	else if (kind == API_NODE && old_node && new_node && old_node->ready != new_node->ready)
+	else if (kind == API_NODE && old_node && (!new_node || old_node->ready != new_node->ready))
 		enqueue_node_sessions(p, key);
+}
+
+void peer_status_speaker_changed(struct peer_status *p, const struct pod *pod)
+{
+	if (*pod->node_name)
+		enqueue_node_sessions(p, pod->node_name);
 }
 
 static bool is_synced(const struct peer_status *p)
@@ -173,12 +185,54 @@ static void peer_next(const struct peer_status *p, const char *name, struct writ
 	json_write(&step->body, "{'status':%p}", status);
 }
 
-static void session_next(struct peer_status *p, const char *name, struct write_request *step)
+/*
+ * Reports whether a session that outlives its pod has no speaker to take it over. A NotReady node
+ * may be rebooting, and may get its next pod only afterward.
+ */
+static bool is_orphan(const struct peer_status *p, const struct bgp_session_status *s,
+		      const struct node *node)
+{
+	if (strcmp(s->reason, BGP_REASON_FOREIGN_SESSION) != 0 || (node && !node->ready))
+		return false;
+	const struct cache *speakers = p->spec.speakers(p->spec.user);
+	const struct pod *pod;
+
+	for (size_t pos = 0; (pod = kube_store_next(cache_store(speakers, API_POD), &pos, NULL));)
+		if (strcmp(pod->node_name, s->node) == 0)
+			return false;
+	return cache_is_listed(speakers, API_POD);
+}
+
+static void orphan_next(struct peer_status *p, const struct bgp_session_status *s, usec_t now,
+			struct write_request *step)
+{
+	usec_t *delete_at = table_ensure(&p->orphans, s->obj.meta.name, sizeof(*delete_at));
+
+	if (*delete_at == 0)
+		*delete_at = now + SPEAKER_GRACE;
+	if (now < *delete_at) {
+		step->requeue_at = *delete_at;
+		return;
+	}
+	step->verb = WRITER_DELETE;
+	step->ref = (struct kube_ref){&kube_bgpsessions, p->spec.ns,
+				      arena_strdup(step->arena, s->obj.meta.name), NULL};
+	step->uid = arena_strdup(step->arena, s->obj.meta.uid);
+	step->log_message = "deleting the BGPSession of a removed speaker";
+}
+
+static void session_next(struct peer_status *p, const char *name, usec_t now,
+			 struct write_request *step)
 {
 	const struct bgp_session_status *s = cache_find(p->cache, API_BGPSESSION, p->spec.ns, name);
 	const struct node *node = s ? cache_find(p->cache, API_NODE, NULL, s->node) : NULL;
 	char since[32];
 
+	if (s && is_orphan(p, s, node)) {
+		orphan_next(p, s, now, step);
+		return;
+	}
+	table_del(&p->orphans, name);
 	if (!node || node->ready) {
 		table_del(&p->marked, name);
 		return;
@@ -202,13 +256,12 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 {
 	struct peer_status *p = user;
 
-	(void)now;
 	if (!is_synced(p))
 		return; /* peer_status_listed() will enqueue every key. */
 	if (strncmp(key, PEER, strlen(PEER)) == 0)
 		peer_next(p, key + strlen(PEER), step);
 	else
-		session_next(p, key + strlen(SESSION), step);
+		session_next(p, key + strlen(SESSION), now, step);
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
@@ -216,8 +269,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 {
 	struct peer_status *p = user;
 
-	(void)verb;
-	if (result->ok && strncmp(key, SESSION, strlen(SESSION)) == 0)
+	if (verb != WRITER_DELETE && result->ok && strncmp(key, SESSION, strlen(SESSION)) == 0)
 		table_set(&p->marked, key + strlen(SESSION), p);
 }
 
@@ -264,6 +316,7 @@ struct peer_status *peer_status_free(struct peer_status *p)
 	if (!p)
 		return NULL;
 	table_fini(&p->marked);
+	table_fini(&p->orphans);
 	free(p);
 	return NULL;
 }

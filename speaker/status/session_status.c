@@ -262,17 +262,27 @@ static json_object *status_json(const struct session_status *s, const char *peer
 
 /*
  * Returns the object's owner, or NULL if it is not cached. ForeignSession must outlive the pod,
- * which a reboot can replace, so that the next speaker waits for the other daemon.
+ * which a reboot can replace, so that the next speaker waits for the other daemon. The operator
+ * deletes that object if the node has no speaker. In MetalLB's DaemonSet there is no operator, so
+ * the object goes with the Node.
  */
 static const struct api_object *owner_find(const struct session_status *s,
 					   const struct desired_status *want)
 {
 	const struct speaker_options *opt = s->spec.opt;
+	const struct pod *pod = cache_find(s->spec.cache, API_POD, opt->ns, opt->pod_name);
+	const struct api_object *daemonset =
+		cache_find(s->spec.cache, API_DAEMONSET, opt->ns, opt->daemonset);
 
-	if (strcmp(want->reason, BGP_REASON_FOREIGN_SESSION) == 0)
-		return cache_find(s->spec.cache, API_NODE, NULL, opt->node_name);
-	return cache_find(s->spec.cache, API_POD, opt->ns, opt->pod_name);
+	if (strcmp(want->reason, BGP_REASON_FOREIGN_SESSION) != 0)
+		return pod ? &pod->obj : NULL;
+	if (daemonset && pod && !pod->from_metallb)
+		return daemonset;
+	return cache_find(s->spec.cache, API_NODE, NULL, opt->node_name);
 }
+
+static const struct kube_resource *const owner_resources[] = {
+	[API_POD] = &kube_pods, [API_DAEMONSET] = &kube_daemonsets, [API_NODE] = &kube_nodes};
 
 /* Builds the create request. Takes ownership of `meta`, which has the owner reference. */
 static void create(const struct session_status *s, const char *peer, json_object *meta,
@@ -310,8 +320,7 @@ static void write_status(const struct session_status *s, const char *key,
 		return;
 	json_object *meta = json_new("{}");
 
-	kube_set_owner(meta, owner->kind == API_NODE ? &kube_nodes : &kube_pods, owner->meta.name,
-		       owner->meta.uid);
+	kube_set_owner(meta, owner_resources[owner->kind], owner->meta.name, owner->meta.uid);
 	if (!found) {
 		create(s, key, meta, &want, step);
 		return;
@@ -325,7 +334,7 @@ static void write_status(const struct session_status *s, const char *key,
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	const struct session_status *s = user;
-	const struct bgp_peer *peer = bgp_router_find(s->spec.router, key);
+	const struct bgp_peer *peer = s->spec.router ? bgp_router_find(s->spec.router, key) : NULL;
 	const struct bgp_session_status *extra, *found = object_find(s, key, &extra);
 
 	if (!s->started || !cache_is_listed(s->spec.cache, API_BGPSESSION)) {
@@ -371,6 +380,7 @@ struct session_status *session_status_new(const struct session_status_spec *spec
 	struct session_status *s = xcalloc(1, sizeof(*s));
 
 	s->spec = *spec;
+	s->started = !spec->router;
 	return s;
 }
 

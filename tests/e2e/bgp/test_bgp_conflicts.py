@@ -10,8 +10,9 @@ import yaml
 
 from tests.e2e.bgp.bfd_lab import FRR_PROFILE, PROFILE
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
-    MY_ASN, POOL4, global_hops, host_prefix, label, paths, peer, replace_speaker, router_fixture, serve,
+    MY_ASN, POOL4, global_hops, host_prefix, label, paths, peer, replace_speaker, router_fixture, serve, set_backend,
 )
+from tests.e2e.bgp.frrk8s_lab import CRD, crd_apply
 from tests.e2e.cli.status_output import wait_output
 from tests.e2e.docs.documented_routers import PAGE
 from tests.e2e.lab import SYSTEM, repeat_write, wait_installed
@@ -151,6 +152,32 @@ def test_daemon_that_was_removed_is_forgotten(lab, router, stack):
     replace_speaker(lab.cluster, node, TIMEOUT)
     wait_session(lab, node, WAIT_S + TIMEOUT, state="Established", reason=None)
     assert [owner["kind"] for owner in session_of(lab, node)["metadata"]["ownerReferences"]] == ["Pod"]
+
+
+def session_nodes(lab):
+    return {item["status"]["node"] for item in lab.api.list("BGPSession", SYSTEM)}
+
+
+def test_switch_to_frr_k8s_leaves_no_session(lab, router, stack):
+    start_daemon_and_peer(lab, stack, router(families="4", hold=90), lab.cluster.nodes[2])
+    crd_apply(lab.cluster)
+    stack.callback(lab.api.delete, "CustomResourceDefinition", CRD)
+    stack.callback(set_backend, lab.cluster, "")
+    stack.callback(lab.api.delete, "BGPPeer", "tor", SYSTEM)
+    set_backend(lab.cluster, "frr-k8s")
+    lab.wait(lambda: not session_nodes(lab), TIMEOUT, "no BGPSession")
+
+
+def test_removed_speaker_leaves_no_session(lab, router, stack):
+    node = lab.cluster.nodes[2]
+    start_daemon_and_peer(lab, stack, router(families="4", hold=90), node)
+    assert [owner["kind"] for owner in session_of(lab, node)["metadata"]["ownerReferences"]] == ["DaemonSet"]
+    stack.callback(wait_installed, lab.cluster)
+    stack.callback(lab.api.patch, "Node", node.name, {"spec": {"taints": None}})
+    lab.api.patch("Node", node.name, {"spec": {"taints": [{"key": "example.com/no-speaker", "effect": "NoSchedule"}]}})
+    lab.cluster.kubectl("delete", "pod", "-n", SYSTEM, "-l", "component=speaker", "--field-selector", f"spec.nodeName={node.name}")
+    lab.wait(lambda: node.name not in session_nodes(lab), 30 + TIMEOUT, "the deletion of the node's BGPSession")
+    assert len(session_nodes(lab)) == 2
 
 
 def test_daemon_of_another_router_is_not_awaited(lab, router, stack):

@@ -21,7 +21,7 @@
 #define S  USEC_PER_SEC
 
 struct lab {
-	struct cache *cache;
+	struct cache *cache, *speakers;
 	struct peer_status *status;
 	struct writer_fsm *writer;
 	usec_t now;
@@ -47,6 +47,11 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 	peer_status_changed(lab->status, kind, key, before, after);
 }
 
+static const struct cache *speakers_get(void *user)
+{
+	return ((struct lab *)user)->speakers;
+}
+
 static void on_listed(void *user, enum api_kind kind)
 {
 	(void)kind;
@@ -67,7 +72,9 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 	if (!obj)
 		fail_msg("%s: %s", text, err.msg);
 	json_object_put(o);
-	cache_put(lab->cache, obj);
+	cache_put(kind == API_POD ? lab->speakers : lab->cache, obj);
+	if (kind == API_POD)
+		peer_status_speaker_changed(lab->status, (const struct pod *)obj);
 }
 
 #define SESSION(node, state)                                                                       \
@@ -87,12 +94,15 @@ static struct lab *lab_new(void)
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 
 	lab->now = S;
+	lab->speakers = cache_new(&(struct cache_spec){
+		.subscriptions = &(struct cache_subscription){API_POD}, .n_subscriptions = 1});
 	lab->cache = cache_new(&(struct cache_spec){.subscriptions = subscriptions,
 						    .n_subscriptions = ARRAY_SIZE(subscriptions),
 						    .on_change = on_change,
 						    .user = lab,
 						    .on_listed = on_listed});
-	lab->status = peer_status_new(&(struct peer_status_spec){NS, wall, on_enqueue, lab});
+	lab->status = peer_status_new(
+		&(struct peer_status_spec){NS, wall, on_enqueue, lab, speakers_get});
 	peer_status_set_cache(lab->status, lab->cache);
 	struct writer_spec writer = peer_status_writer_spec(lab->status);
 
@@ -110,6 +120,7 @@ static void lab_free(struct lab *lab)
 	writer_fsm_free(lab->writer);
 	peer_status_free(lab->status);
 	cache_free(lab->cache);
+	cache_free(lab->speakers);
 	buf_fini(&lab->sent);
 	free(lab);
 }
@@ -276,10 +287,55 @@ static void test_node_not_ready(void **ctx)
 	lab_free(lab);
 }
 
+/* Returns the number of DELETE requests within the time. All requests succeed. */
+static unsigned deletions(struct lab *lab, usec_t duration)
+{
+	unsigned n = 0;
+
+	for (usec_t end = lab->now + duration; lab->now < end; lab->now += S / 10) {
+		struct kube_result result = {.ok = true, .status = 200, .message = ""};
+		struct write_request step;
+		const char *key;
+
+		while (writer_fsm_next(lab->writer, lab->now, &key, &step)) {
+			_cleanup_free_ char *copy = xstrdup(key);
+
+			n += step.verb == WRITER_DELETE;
+			write_request_fini(&step);
+			writer_fsm_done(lab->writer, copy, &result, lab->now);
+		}
+	}
+	return n;
+}
+
+static void test_session_of_a_removed_speaker_is_deleted(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	mark_synced(lab);
+	put_down(lab, 2, "ForeignSession");
+	assert_int_equal(deletions(lab, 100 * S), 0); /* The pods are not listed yet. */
+	cache_set_listed(lab->speakers, API_POD);
+	peer_status_listed(lab->status);
+	assert_int_equal(deletions(lab, 25 * S), 0);
+	put(lab, API_POD,
+	    "{'metadata':{'namespace':'" NS "','name':'s'},'spec':{'nodeName':'node2'}}");
+	assert_int_equal(deletions(lab, 100 * S), 0);
+	cache_remove(lab->speakers, API_POD, NS "/s");
+	put(lab, API_NODE, NODE("node2", "False"));
+	assert_int_equal(deletions(lab, 100 * S), 0);
+	cache_remove(lab->cache, API_NODE, "node2");
+	assert_int_equal(deletions(lab, 25 * S), 0);
+	assert_int_equal(deletions(lab, 10 * S), 1);
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sessions_are_counted),
+		cmocka_unit_test(test_session_of_a_removed_speaker_is_deleted),
 		cmocka_unit_test(test_node_errors),
 		cmocka_unit_test(test_node_not_ready),
 		cmocka_unit_test(test_foreign_session_survives_a_reboot),

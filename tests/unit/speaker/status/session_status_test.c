@@ -90,6 +90,7 @@ static struct lab *lab_new(void)
 	lab->opt.node_name = "node1";
 	lab->opt.pod_name = "speaker-1";
 	lab->opt.ns = NS;
+	lab->opt.daemonset = "speaker";
 	lab->now = S;
 	lab->accepts = true;
 	bgp_router_init(&lab->router, &zero_random, "node1", false);
@@ -389,6 +390,10 @@ static void test_reasons(void **ctx)
 	assert_string_equal(session(lab, "node1-tor-a-")->reason, BGP_REASON_FOREIGN_SESSION);
 	assert_string_equal(session(lab, "node1-tor-a-")->last_error, "foreign");
 	expect(lab, "\"kind\":\"Node\",\"name\":\"node1\",\"uid\":\"n1\"");
+	put(lab, API_DAEMONSET, "{'metadata':{'namespace':'" NS "','name':'speaker','uid':'d1'}}");
+	set_session_state(lab, "tor-a", false, "still foreign");
+	run(lab, 60 * S);
+	expect(lab, "\"kind\":\"DaemonSet\",\"name\":\"speaker\",\"uid\":\"d1\"");
 	buf_clear(&lab->sent);
 	strcpy(p->duplicate_of, "tor-b");
 	set_session_state(lab, "tor-a", false, "duplicate");
