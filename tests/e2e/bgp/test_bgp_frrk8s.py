@@ -329,7 +329,8 @@ def test_denied_peer_blocks_no_other_change(conflicts_denied, lab):
     wait_output(lab, ["status"], 1, CONFLICT)
     routes = [host_prefix(vip) for vip in serve(lab, [POOL4], "SingleStack")]
     wait_neighbors({"192.0.2.1": (routes, False)})
-    lab.wait(lambda: "not announced" not in cli(lab.cluster, "status")[1].lower(), 30, "status to report only the conflict")
+    wait_output(lab, ["status"], 1, "a BGPPeer change is not applied", CONFLICT, "3 nodes to BGP peer tor")
+    assert "is not announced" not in cli(lab.cluster, "status")[1]
     peer(lab, "192.0.2.2", "second")
     wait_neighbors({"192.0.2.1": (routes, False), "192.0.2.2": (routes, False)})
     replace_speaker(lab.cluster, lab.cluster.nodes[0], 60)
@@ -365,8 +366,8 @@ def test_external_namespace_and_another_backend(crd_installed, lab, router):
         found = wait_specs(lab, neighbor_of, "objects in the speakers' namespace")
         assert {neighbor_of(spec)["passwordSecret"]["name"] for spec in found.values()} == {"md5"}
         set_external(lab.cluster, OTHER)
-        events = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "an Event for the rejected write")
-        assert f'namespaces "{OTHER}" not found' in events[0]["message"]
+        cause = f'namespaces "{OTHER}" not found'
+        lab.wait(lambda: any(cause in e["message"] for e in peer_events(lab, "FRRConfigurationRejected")), 60, "an Event for the rejected write")
         lab.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER}})
         found = wait_specs(lab, neighbor_of, "objects in the other namespace", OTHER, 60)
         # frr-k8s cannot read the Secret from another namespace, so the password is inlined.
