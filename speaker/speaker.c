@@ -53,7 +53,7 @@ struct speaker {
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct buf port_errors;                /* the port settings that have failed */
-	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
+	struct session_status *session_status; /* NULL without --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct restart_note_io *restart_note;
 	struct publisher *publisher;
@@ -106,7 +106,7 @@ static bool bfd_route_find(void *user, const struct config_peer *peer, struct bf
 
 static void session_status_update(struct speaker *s)
 {
-	if (s->session_status)
+	if (s->session_status && s->bgp)
 		session_status_set_peers(s->session_status, clock_now(), clock_wall());
 }
 
@@ -165,7 +165,10 @@ static void state_write(struct speaker *s)
 				       plan_context(s->plan)->opt->pod_name,
 				       "staying unready to stop the rollout until the invalid "
 				       "objects are corrected or deleted");
-	for (size_t i = 0; unwritten && i < n_peers; i++)
+	if (unwritten && !frrk8s_is_blocked(s->frrk8s))
+		config_state_add_error(errors, "", "", "a BGPPeer change is not applied: %s",
+				       unwritten);
+	for (size_t i = 0; frrk8s_is_blocked(s->frrk8s) && i < n_peers; i++)
 		config_state_add_error(errors, "BGPPeer", peers[i]->name,
 				       "cannot write the FRRConfiguration: %s", unwritten);
 	if (s->port_errors.len)
@@ -528,7 +531,8 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 
 	if (text)
 		sessions_failed(plan_context(s->plan)->sessions, reason, text);
-	sessions_set_frrk8s_problem(plan_context(s->plan)->sessions, text);
+	sessions_set_frrk8s_problem(plan_context(s->plan)->sessions,
+				    frrk8s_is_blocked(s->frrk8s) ? text : NULL);
 	state_write(s);
 	step_request(s);
 }
@@ -645,7 +649,7 @@ static void setup_session_status(struct speaker *s)
 
 	if (!subscriptions_have_bgp_sessions(s->opt, router_of(s)))
 		return;
-	spec.router = bgp_router(s->bgp);
+	spec.router = router_of(s);
 	s->session_status = session_status_new(&spec);
 	struct writer_spec writer_spec = session_status_writer_spec(s->session_status);
 

@@ -129,10 +129,10 @@ rules:
       - ipaddresspools
       - l2advertisements
     verbs: [list, watch]
-  # Mark the sessions of NotReady nodes as Unknown.
+  # Mark the sessions of NotReady nodes as Unknown, and delete those of removed speakers.
   - apiGroups: [metallb.io]
     resources: [bgpsessions]
-    verbs: [list, patch, watch]
+    verbs: [delete, list, patch, watch]
   - apiGroups: [metallb.io]
     resources: [configurationstates, configurationstates/status]
     resourceNames: [controller]

@@ -11,6 +11,7 @@
 #define CONTROL_ERROR                                                                              \
 	"contains a line break or another control character, which the frr-k8s backends do not "   \
 	"allow"
+#define SPACE_ERROR "contains a space, which the frr-k8s backends do not allow"
 
 static bool parse_address(struct build *b, const struct bgppeer *p, const char *field,
 			  const char *text, struct ip *out)
@@ -41,10 +42,23 @@ static bool is_unsafe(const struct build *b, const char *text)
 	return false;
 }
 
+/*
+ * Returns whether the backend is frr-k8s and the text is set, but FRR would not read it as one
+ * word. That syntax error would block every change of the node's FRR configuration.
+ */
+static bool is_split(const struct build *b, const char *text)
+{
+	const char *word = text + strspn(text, " ");
+
+	return b->opt->backend == BACKEND_FRR_K8S && *text && (!*word || strchr(word, ' '));
+}
+
 static bool check_text(struct build *b, const struct bgppeer *p, const char *field,
 		       const char *text)
 {
-	return !is_unsafe(b, text) || build_reject_strict(b, &p->obj, field, CONTROL_ERROR);
+	if (is_unsafe(b, text))
+		return build_reject_strict(b, &p->obj, field, CONTROL_ERROR);
+	return !is_split(b, text) || build_reject_strict(b, &p->obj, field, SPACE_ERROR);
 }
 
 static bool check_name(struct build *b, const struct bgppeer *p, const char *field,
@@ -140,6 +154,9 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 			return build_reject_strict(b, &p->obj, field,
 						   "the password in Secret %s " CONTROL_ERROR,
 						   name);
+		if (is_split(b, out->password))
+			return build_reject_strict(b, &p->obj, field,
+						   "the password in Secret %s " SPACE_ERROR, name);
 		return check_values(b, p, out);
 	}
 	return build_reject(b, &p->obj, field, "Secret %s has no key \"password\"", name);
@@ -202,6 +219,11 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	if (p->ttl_security_hops && b->opt->backend == BACKEND_FRR_K8S)
 		return build_reject_strict(b, &p->obj, "spec.ttlSecurityHops",
 					   "the frr-k8s backends do not support TTL security; "
+					   "remove the field, or use the native or frr backend");
+	if (p->local_asn && p->local_asn != p->my_asn && p->peer_asn == p->my_asn &&
+	    b->opt->backend == BACKEND_FRR_K8S)
+		return build_reject_strict(b, &p->obj, "spec.localASN",
+					   "frr-k8s does not allow it if peerASN equals myASN; "
 					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
 	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) || !check_names(b, p) ||

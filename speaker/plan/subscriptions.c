@@ -23,7 +23,7 @@ void subscriptions_fini(struct subscriptions *s)
 bool subscriptions_have_bgp_sessions(const struct speaker_options *opt,
 				     const struct bgp_router *router)
 {
-	return router && opt->pod_name[0];
+	return (router || opt->backend == BACKEND_FRR_K8S) && opt->pod_name[0];
 }
 
 bool subscriptions_have_canary(const struct speaker_options *opt)

@@ -21,7 +21,10 @@ struct subscriptions {
 void subscriptions_init(struct subscriptions *s, const struct speaker_options *opt);
 void subscriptions_fini(struct subscriptions *s);
 
-/* Reports whether the speaker has BGPSessions. `router` is NULL without native BGP. */
+/*
+ * Reports whether the speaker watches its BGPSessions. `router` is NULL without native BGP. With
+ * frr-k8s, the speaker only deletes those that an earlier speaker left.
+ */
 bool subscriptions_have_bgp_sessions(const struct speaker_options *opt,
 				     const struct bgp_router *router);
 /* Reports whether the speaker watches the canary's Service. */

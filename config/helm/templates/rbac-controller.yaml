@@ -129,7 +129,7 @@ rules:
     verbs: [list, watch]
   - apiGroups: [metallb.io]
     resources: [bgpsessions]
-    verbs: [list, patch, watch]
+    verbs: [delete, list, patch, watch]
   - apiGroups: [metallb.io]
     resources: [configurationstates, configurationstates/status]
     resourceNames: [controller]

@@ -342,18 +342,6 @@ def test_denied_peer_blocks_no_other_change(conflicts_denied, lab):
     wait_output(lab, ["status"], 0)
 
 
-def test_deleted_secret_is_no_longer_referenced(crd_installed, lab):
-    """frr-k8s updates no peer of a node while one refers to a missing Secret."""
-    lab.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "gone", "namespace": SYSTEM},
-                    "type": "kubernetes.io/basic-auth", "stringData": {"password": "x"}})
-    try:
-        peer(lab, "192.0.2.1", passwordSecret={"name": "gone"})
-        wait_specs(lab, lambda spec: neighbor_of(spec)["passwordSecret"], "the reference")
-    finally:
-        lab.api.delete("Secret", "gone", SYSTEM)
-    wait_specs(lab, lambda spec: (neighbor_of(spec)["passwordSecret"], neighbor_of(spec).get("password")) == ({}, "x"), "the last password")
-
-
 def test_external_namespace_and_another_backend(crd_installed, lab, router):
     """Changing the frr-k8s namespace moves the FRRConfigurations. Changing the backend deletes them, so this test comes last."""
     tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready

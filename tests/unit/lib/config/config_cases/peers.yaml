@@ -220,6 +220,22 @@ config: |
   peer a interface=a password=<p£>
   peer b interface=b password=<p> secret=echo fromSecret
 ---
+name: peers for which frr-k8s or FRR would reject the node's whole configuration
+options: {backend: frr-k8s}
+objects:
+  peer a: &peer {myASN: 1, peerASN: 1, interface: a, localASN: 1}
+  peer b: {<<: *peer, interface: b, localASN: 3}
+  peer c: {<<: *peer, interface: c, password: "two words"}
+  peer d: {<<: *peer, interface: d, password: " "}
+  peer e: {<<: *peer, interface: "e 1"}
+  peer f: {<<: *peer, interface: f, vrf: "red 1"}
+findings: |
+  strict peer b spec.localASN frr-k8s does not allow it if peerASN equals myASN; remove the field, or use the native or frr backend
+  strict peer c spec.password contains a space, which the frr-k8s backends do not allow
+  strict peer d spec.password contains a space, which the frr-k8s backends do not allow
+  strict peer e spec.interface contains a space, which the frr-k8s backends do not allow
+  strict peer f spec.vrf contains a space, which the frr-k8s backends do not allow
+---
 name: the restrictions of frr-k8s; a rejected peer blocks nothing
 options: {backend: frr-k8s}
 objects:
