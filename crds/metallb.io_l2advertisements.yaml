@@ -209,8 +209,9 @@ spec:
               conflictPolicy:
                 description: >-
                   The action to take if another host already uses a VIP when it is first
-                  announced. Warn (the default) announces the VIP and reports the conflict. Yield
-                  waits until the other host releases it. This field is a metallb-c extension.
+                  announced. Warn announces the VIP and reports the conflict. Yield waits until the
+                  other host releases it. If unset, a newly allocated IP that the Service did not
+                  request yields, and Warn applies to all others. This field is a metallb-c extension.
                 type: string
                 enum: [Warn, Yield]
               spreadConnections:

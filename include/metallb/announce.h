@@ -45,7 +45,7 @@ enum announce_reason {
 	/* Reasons for one VIP on this node, which MetalLB lacks. */
 	ANNOUNCE_DEFAULT_GATEWAY,
 	ANNOUNCE_OTHER_NODE_IP,
-	/* Set by the speaker for conflictPolicy: Yield. */
+	/* Set by the speaker for a VIP that yields to other hosts; see conflictPolicy. */
 	ANNOUNCE_PROBING_ADDRESS,
 	ANNOUNCE_ADDRESS_IN_USE,
 	ANNOUNCE_NODE_UNHEALTHY, /* Set by the speaker, for BGP only. */

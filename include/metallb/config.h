@@ -39,6 +39,7 @@ struct config_l2adv {
 	struct strs scored_nodes;
 	const int64_t *scores;
 	bool yield_on_conflict;  /* conflictPolicy: Yield */
+	bool warn_on_conflict;   /* conflictPolicy: Warn. If it is unset, only new VIPs yield. */
 	bool spread_connections; /* spreadConnections */
 };
 

@@ -10,6 +10,9 @@
 #define ANNOTATION_WITHDRAW "metallb.io/withdraw"
 /* On the speaker DaemonSet: "true" if the data plane is enabled. */
 #define ANNOTATION_DATA_PLANE "metallb.io/data-plane"
+/* On a Service: the IPs that it requests. MetalLB also accepts DEPRECATED_PREFIX. */
+#define ANNOTATION_IPS    "metallb.io/loadBalancerIPs"
+#define DEPRECATED_PREFIX "metallb.universe.tf"
 /* On a Service: a new value triggers a re-election of the layer 2 owner. */
 #define ANNOTATION_REELECT "metallb.io/re-elect"
 /*

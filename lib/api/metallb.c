@@ -118,8 +118,7 @@ static const struct field l2_spec_fields[] = {
 	SELECTORS("serviceSelectors", struct l2advertisement, service_selectors),
 	{"interfaces", FT_STRINGS, 0, L2(interfaces)},
 	{"preferredNodeSelectors", FT_LIST, 0, L2(preferred), .shape = &preferred_shape},
-	{"conflictPolicy", FT_STRING, FF_FALLBACK, L2(conflict_policy), .def_text = "Warn",
-	 .enums = conflict_policies},
+	{"conflictPolicy", FT_STRING, FF_FALLBACK, L2(conflict_policy), .enums = conflict_policies},
 	{"spreadConnections", FT_BOOL, 0, L2(spread_connections)},
 };
 static const struct shape l2_spec = SHAPE(l2_spec_fields, struct l2advertisement);

@@ -30,6 +30,7 @@ static bool l2adv_eq(const struct config_l2adv *a, const struct config_l2adv *b)
 {
 	return str_eq(a->name, b->name) && a->all_interfaces == b->all_interfaces &&
 	       a->yield_on_conflict == b->yield_on_conflict &&
+	       a->warn_on_conflict == b->warn_on_conflict &&
 	       a->spread_connections == b->spread_connections &&
 	       strs_equal(&a->interfaces, &b->interfaces) && strs_equal(&a->nodes, &b->nodes) &&
 	       strs_equal(&a->scored_nodes, &b->scored_nodes) &&

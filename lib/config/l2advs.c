@@ -126,6 +126,7 @@ static struct l2adv_build build_l2adv(struct build *b, struct table *classes,
 		.nodes = nodes->names,
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
 		.yield_on_conflict = strcmp(in->conflict_policy, "Yield") == 0,
+		.warn_on_conflict = strcmp(in->conflict_policy, "Warn") == 0,
 		.spread_connections = in->spread_connections,
 	};
 	score_nodes(b, in, nodes, out);

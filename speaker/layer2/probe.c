@@ -18,7 +18,15 @@
 #define NEIGHBORS_MAX     16 /* cached classifications */
 #define CLAIMANTS_MAX     4  /* replying neighbors tracked per VIP */
 #define NEARBY_IPS        3  /* test IPs near the VIP, to detect proxy ARP */
-#define TEST_IPS          (NEARBY_IPS + 1)
+#define ADJACENT_IPS      4 /* test IPs on each side of the VIP, to detect a proxy for a small range */
+
+/* The positions in neighbor.test_ips, after the nearby IPs. */
+enum {
+	TEST_FAR = NEARBY_IPS,
+	TEST_ADJACENT,
+	TEST_CLUSTER_IP = TEST_ADJACENT + 2 * ADJACENT_IPS,
+	TEST_IPS
+};
 
 struct task {
 	struct deadline deadline; /* first member */
@@ -26,7 +34,7 @@ struct task {
 	unsigned rounds_left, at; /* remaining rounds; position in the current round */
 };
 
-enum kind { UNCLASSIFIED, HOST, ROUTER, NODE };
+enum kind { UNCLASSIFIED, HOST, HOST_OR_PROXY, ROUTER, NODE };
 
 struct neighbor {
 	struct task task; /* first member */
@@ -35,14 +43,14 @@ struct neighbor {
 	unsigned ifindex;
 	enum kind kind;
 	usec_t classified_at;         /* when the classification finished or will finish */
-	struct ip test_ips[TEST_IPS]; /* unused test IPs; the last is off-link */
-	bool replied[TEST_IPS], is_node;
+	struct ip test_ips[TEST_IPS]; /* IP_NONE for a test that is skipped */
+	bool replied[TEST_IPS], has_node_ip, says_proxy;
 	unsigned refs; /* probes that reference this neighbor */
 };
 
 struct probe {
 	struct task task; /* first member */
-	struct ip ip;
+	struct ip ip, cluster_ip;
 	bool is_recheck;
 	usec_t started; /* when the first request is due */
 	unsigned n_sent;
@@ -105,9 +113,10 @@ struct probes *probes_free(struct probes *p)
 	return NULL;
 }
 
-static void probe_add(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		      bool is_recheck, usec_t at)
+static void probe_add(struct probes *p, const struct responder_entry *vip,
+		      const unsigned *ifindexes, size_t n, bool is_recheck, usec_t at)
 {
+	const struct ip *ip = &vip->ip;
 	struct probe *probe;
 
 	if (table_find_n(&p->running, ip, sizeof(*ip)))
@@ -116,6 +125,7 @@ static void probe_add(struct probes *p, const struct ip *ip, const unsigned *ifi
 	probe->task.is_probe = true;
 	probe->task.rounds_left = PROBE_ROUNDS;
 	probe->ip = *ip;
+	probe->cluster_ip = vip->cluster_ip;
 	probe->is_recheck = is_recheck;
 	probe->started = at;
 	probe->ifindexes = n ? xmemdup(ifindexes, n * sizeof(*ifindexes)) : NULL;
@@ -124,17 +134,17 @@ static void probe_add(struct probes *p, const struct ip *ip, const unsigned *ifi
 	deadlines_set(&p->deadlines, &probe->task.deadline, at);
 }
 
-void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		  usec_t now)
+void probes_start(struct probes *p, const struct responder_entry *vip, const unsigned *ifindexes,
+		  size_t n, usec_t now)
 {
-	probes_cancel_recheck(p, ip);
-	probe_add(p, ip, ifindexes, n, false, now);
+	probes_cancel_recheck(p, &vip->ip);
+	probe_add(p, vip, ifindexes, n, false, now);
 }
 
-void probes_recheck(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		    usec_t at)
+void probes_recheck(struct probes *p, const struct responder_entry *vip, const unsigned *ifindexes,
+		    size_t n, usec_t at)
 {
-	probe_add(p, ip, ifindexes, n, true, at);
+	probe_add(p, vip, ifindexes, n, true, at);
 }
 
 bool probes_is_rechecking(const struct probes *p, const struct ip *ip)
@@ -192,13 +202,13 @@ bool probes_is_node_ip(const struct probes *p, const struct ip *ip)
  * Chooses test IPs that are probably unused: random ones near the VIP, because a router may proxy
  * only one subnet, and one from a documentation range (RFC 5737, RFC 3849).
  */
-static void test_ips_choose(struct probes *p, const struct ip *ip, struct ip out[TEST_IPS])
+static void unused_ips_choose(struct probes *p, const struct ip *ip, struct ip out[TEST_IPS])
 {
 	static const uint8_t far_v4[][3] = {{192, 0, 2}, {198, 51, 100}, {203, 0, 113}};
 	static const uint8_t far_v6[] = {0x20, 0x01, 0x0d, 0xb8};
-	uint8_t shift = (uint8_t)(1 + random_below(p->random, 60)), *far = out[NEARBY_IPS].b;
+	uint8_t shift = (uint8_t)(1 + random_below(p->random, 60)), *far = out[TEST_FAR].b;
 
-	for (size_t i = 0; i < TEST_IPS; i++) {
+	for (size_t i = 0; i <= TEST_FAR; i++) {
 		out[i] = *ip;
 		if (ip->family == IP_V6)
 			p->random->fill(p->random->user, &out[i].b[8], 8);
@@ -210,6 +220,20 @@ static void test_ips_choose(struct probes *p, const struct ip *ip, struct ip out
 		memcpy(far, far_v6, sizeof(far_v6));
 	} else {
 		memcpy(far, memcmp(far, far_v4[0], 3) == 0 ? far_v4[1] : far_v4[0], 3);
+	}
+}
+
+/* Chooses the IPs on both sides of the VIP, as far as they differ only in the last byte. */
+static void adjacent_ips_choose(const struct ip *ip, struct ip out[2 * ADJACENT_IPS])
+{
+	size_t last = IP_BITS(ip->family) / 8 - 1;
+
+	for (int byte = MAX(ip->b[last] - ADJACENT_IPS, 0);
+	     byte <= MIN(ip->b[last] + ADJACENT_IPS, UINT8_MAX); byte++) {
+		if (byte == ip->b[last])
+			continue;
+		*out = *ip;
+		out++->b[last] = (uint8_t)byte;
 	}
 }
 
@@ -243,8 +267,8 @@ static struct neighbor *neighbor_slot(struct probes *p)
  * Finds or adds the neighbor with this MAC address, and starts classifying the neighbor as a host,
  * router or node unless a result is cached. Returns NULL if the neighbor table is full.
  */
-static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, const struct mac *mac,
-				     unsigned ifindex, usec_t now)
+static struct neighbor *neighbor_get(struct probes *p, const struct probe *probe,
+				     const struct mac *mac, unsigned ifindex, usec_t now)
 {
 	struct neighbor *nb = neighbor_find(p, mac, ifindex);
 
@@ -263,31 +287,47 @@ static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, cons
 		.kind = UNCLASSIFIED,
 		.classified_at = now + PROBE_CLASSIFY_TIME,
 	};
-	test_ips_choose(p, ip, nb->test_ips);
+	unused_ips_choose(p, &probe->ip, nb->test_ips);
+	adjacent_ips_choose(&probe->ip, &nb->test_ips[TEST_ADJACENT]);
+	nb->test_ips[TEST_CLUSTER_IP] = probe->cluster_ip;
 	deadlines_set(&p->deadlines, &nb->task.deadline, now);
 	return nb;
 }
 
+static unsigned count_replies(const struct neighbor *nb, size_t first, size_t end)
+{
+	unsigned n = 0;
+
+	for (size_t i = first; i < end; i++)
+		if (nb->replied[i])
+			n++;
+	return n;
+}
+
 static bool is_proxy_arp(const struct neighbor *nb)
 {
-	unsigned near = 0;
+	unsigned near = count_replies(nb, 0, NEARBY_IPS);
 
-	for (size_t i = 0; i < NEARBY_IPS; i++)
-		if (nb->replied[i])
-			near++;
 	/*
 	 * A host may really own a nearby IPv4 address, so require replies for all nearby test IPs.
 	 */
-	return nb->replied[NEARBY_IPS] ||
-	       near >= (nb->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
+	return nb->replied[TEST_FAR] || near >= (nb->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
+}
+
+static enum kind kind_of(const struct neighbor *nb)
+{
+	if (nb->has_node_ip || nb->replied[TEST_CLUSTER_IP])
+		return NODE;
+	if (is_proxy_arp(nb))
+		return ROUTER;
+	if (nb->says_proxy || count_replies(nb, TEST_ADJACENT, TEST_CLUSTER_IP) >= ADJACENT_IPS)
+		return HOST_OR_PROXY;
+	return HOST;
 }
 
 static void neighbor_classify(struct probes *p, struct neighbor *nb, usec_t now)
 {
-	if (nb->is_node)
-		nb->kind = NODE;
-	else
-		nb->kind = is_proxy_arp(nb) ? ROUTER : HOST;
+	nb->kind = kind_of(nb);
 	nb->classified_at = now;
 	deadlines_set(&p->deadlines, &nb->task.deadline, USEC_NEVER);
 	if (nb->kind != HOST)
@@ -311,7 +351,7 @@ static void claimant_add(struct probes *p, struct probe *probe, const struct mac
 
 	if (probe->n_claimants == CLAIMANTS_MAX)
 		return;
-	nb = neighbor_get(p, &probe->ip, mac, ifindex, now);
+	nb = neighbor_get(p, probe, mac, ifindex, now);
 	for (size_t i = 0; i < probe->n_claimants; i++)
 		if (probe->claimants[i] == nb)
 			return;
@@ -332,19 +372,28 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 
 	if (node)
 		node->mac = *mac;
-	if (!deadlines_first(&p->deadlines))
-		return; /* No probe or classification is in progress. */
 	probe = table_find_n(&p->running, ip, sizeof(*ip));
 	for (size_t i = 0; probe && i < probe->n_ifindexes; i++)
 		if (probe->ifindexes[i] == ifindex)
 			claimant_add(p, probe, mac, ifindex, now);
 	struct neighbor *nb = neighbor_find(p, mac, ifindex);
 
-	if (!nb || nb->kind != UNCLASSIFIED)
+	if (!nb)
 		return;
-	nb->is_node |= node != NULL;
+	nb->has_node_ip |= node != NULL;
 	for (size_t i = 0; i < TEST_IPS; i++)
 		nb->replied[i] |= ip_eq(&nb->test_ips[i], ip);
+	/* Late replies count too, or a slow router would pass as a host in every test. */
+	if (nb->kind != UNCLASSIFIED)
+		nb->kind = kind_of(nb);
+}
+
+void probes_observe_proxy(struct probes *p, const struct mac *mac, unsigned ifindex)
+{
+	struct neighbor *nb = neighbor_find(p, mac, ifindex);
+
+	if (nb)
+		nb->says_proxy = true;
 }
 
 /* ---- requests ---- */
@@ -352,8 +401,8 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 /*
  * Builds an ARP request or neighbor solicitation for `ip`. Node IPs are solicited from the
  * link-local address, because a probe from :: could make the node's own duplicate address detection
- * fail. So is a VIP in a recheck, because the reply to a probe from :: goes to all hosts, and would
- * point their neighbor caches at the other host.
+ * fail. So are adjacent IPs and a VIP in a recheck, because the reply to a probe from :: goes to
+ * all hosts, and would point their neighbor caches at the other host.
  */
 static void request_build(const struct usable_link *link, const struct ip *ip, bool is_probe,
 			  struct l2_frame *out)
@@ -366,7 +415,7 @@ static void request_build(const struct usable_link *link, const struct ip *ip, b
 
 /* ---- scheduling ---- */
 
-static void result_add(struct probes *p, const struct probe *probe, bool in_use,
+static void result_add(struct probes *p, const struct probe *probe, bool in_use, bool ambiguous,
 		       const struct mac *mac, unsigned ifindex)
 {
 	ARRAY_GROW(p->results, p->n_results, p->cap_results);
@@ -375,6 +424,7 @@ static void result_add(struct probes *p, const struct probe *probe, bool in_use,
 							      .sent = probe->n_sent >= PROBE_ROUNDS,
 							      .replied = probe->n_claimants > 0,
 							      .in_use = in_use,
+							      .ambiguous = in_use && ambiguous,
 							      .mac = *mac,
 							      .ifindex = ifindex};
 }
@@ -393,16 +443,18 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 		const struct neighbor *nb = probe->claimants[i];
 
 		unknown |= !nb;
-		if (nb && nb->kind == HOST)
+		if (nb && (nb->kind == HOST || (nb->kind == HOST_OR_PROXY && !host)))
 			host = nb;
 		if (nb && nb->kind == UNCLASSIFIED && nb->classified_at > wait)
 			wait = nb->classified_at;
 	}
-	if (!host && wait > 0) { /* neighbor_classify() may resume the probe earlier. */
+	bool certain = host && host->kind == HOST;
+
+	if (!certain && wait > 0) { /* neighbor_classify() may resume the probe earlier. */
 		deadlines_set(&p->deadlines, &probe->task.deadline, wait > now ? wait : now + 1);
 		return;
 	}
-	result_add(p, probe, host || unknown, host ? &host->mac : &probe->mac,
+	result_add(p, probe, host || unknown, !certain, host ? &host->mac : &probe->mac,
 		   host ? host->ifindex : probe->ifindex);
 	table_del_n(&p->running, &probe->ip, sizeof(probe->ip));
 	probe_free(p, probe);
@@ -434,9 +486,9 @@ static bool neighbor_next_request(struct probes *p, struct neighbor *nb,
 			at < TEST_IPS ? &nb->test_ips[at] : &p->nodes[at - TEST_IPS].ip;
 		const struct usable_link *link = l2_request_link(links, n, nb->ifindex, ip);
 
-		if (!link)
+		if (!link || !ip->family)
 			continue;
-		request_build(link, ip, at < TEST_IPS, out);
+		request_build(link, ip, at <= TEST_FAR, out);
 		return true;
 	}
 	return false;

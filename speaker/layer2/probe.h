@@ -5,7 +5,8 @@
  *
  * Replies from proxy ARP routers and cluster nodes are not conflicts. A reply therefore triggers
  * further requests that classify the sender: a router also replies for unused IPs, and a node also
- * replies for its node IP.
+ * replies for its node IP or for a cluster IP. A proxy for only a few IPs is hard to distinguish
+ * from a host that has them all, so such a result is marked as ambiguous.
  */
 #ifndef METALLB_LAYER2_PROBE_H
 #define METALLB_LAYER2_PROBE_H
@@ -30,11 +31,11 @@ struct probes *probes_free(struct probes *p);
  * Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. Replaces a
  * recheck.
  */
-void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		  usec_t now);
+void probes_start(struct probes *p, const struct responder_entry *vip, const unsigned *ifindexes,
+		  size_t n, usec_t now);
 /* Like probes_start(), for responder_recheck(). The first request is sent at the time `at`. */
-void probes_recheck(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		    usec_t at);
+void probes_recheck(struct probes *p, const struct responder_entry *vip, const unsigned *ifindexes,
+		    size_t n, usec_t at);
 /* Reports whether a recheck of the VIP has sent a request and has no result yet. */
 bool probes_is_rechecking(const struct probes *p, const struct ip *ip);
 /* Cancels the VIP's recheck, if any, without a result. */
@@ -48,6 +49,8 @@ bool probes_is_node_ip(const struct probes *p, const struct ip *ip);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
 		    usec_t now);
+/* Notes, after probes_observe(), that the frame's flags mark its sender as a proxy. */
+void probes_observe_proxy(struct probes *p, const struct mac *mac, unsigned ifindex);
 
 /* Builds the next frame to send. Returns false if none is due. */
 bool probes_output(struct probes *p, const struct usable_link *links, size_t n_links, usec_t now,

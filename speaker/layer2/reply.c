@@ -210,6 +210,11 @@ static enum responder_result ndp_handle(struct responder *r, const struct usable
 	if (mac_is_ours(r, q->has_lla ? &q->lla : &q->eth_src))
 		return RESPONDER_OWN;
 	probes_observe(r->probes, sender, q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	/* A host sets Override in its reply to a probe, and a proxy does not (RFC 4861,
+	 * section 7.2.4). */
+	if (q->type == NDP_ADVERTISE && q->has_lla &&
+	    !(q->flags & (NDP_FLAG_SOLICITED | NDP_FLAG_OVERRIDE)))
+		probes_observe_proxy(r->probes, &q->lla, link->ifindex);
 	reception_observe(r, &(struct link_peer){link->ifindex, q->eth_src},
 			  q->type == NDP_SOLICIT || is_reply ? sender : NULL, is_reply, now);
 	if (q->type != NDP_SOLICIT) {

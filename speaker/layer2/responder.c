@@ -205,7 +205,7 @@ void responder_probe(struct responder *r, const struct responder_entry *entry, u
 		if (link_has_family(&r->links[i], entry->ip.family) &&
 		    names_allow(entry->all_interfaces, &entry->interfaces, &r->links[i]))
 			ifindexes[n++] = r->links[i].ifindex;
-	probes_start(r->probes, &entry->ip, ifindexes, n, now);
+	probes_start(r->probes, entry, ifindexes, n, now);
 	free(ifindexes);
 }
 
@@ -220,7 +220,7 @@ void responder_recheck(struct responder *r, const struct ip *ip, usec_t at)
 	for (size_t i = 0; i < r->n_links; i++)
 		if (link_has_family(&r->links[i], ip->family) && address_allows(addr, &r->links[i]))
 			ifindexes[n++] = r->links[i].ifindex;
-	probes_recheck(r->probes, ip, ifindexes, n, at);
+	probes_recheck(r->probes, &addr->entry, ifindexes, n, at);
 }
 
 void responder_send_request(struct responder *r, const struct responder_request *q)

@@ -61,6 +61,11 @@ struct responder_entry {
 	bool proxy;
 	const struct link_peer *proxy_macs;
 	size_t n_proxy_macs;
+	/*
+	 * An IPv4 cluster IP of the VIP's Service, or IP_NONE. kube-proxy in IPVS mode binds it
+	 * together with the VIP, so a machine that replies for both is a node.
+	 */
+	struct ip cluster_ip;
 };
 
 /*
@@ -199,6 +204,7 @@ struct responder_probe {
 	bool sent;       /* A link was able to send the requests. */
 	bool replied;    /* by any host, including cluster nodes and proxy ARP routers */
 	bool in_use;
+	bool ambiguous; /* The conflicting host may be a proxy for a few IPs, or a node. */
 	struct mac mac; /* the conflicting host, if `in_use` is set */
 	unsigned ifindex;
 };

@@ -10,6 +10,8 @@ static const struct vip_row rows[] = {
 	{SITUATION_UNCLAIMED,      GUARD_NO_CANDIDATE,         VIP_BACKUP},
 	{SITUATION_UNCLAIMED,      GUARD_OWNER_DOWN | GUARD_PEER_PROXYING,
 	                                                      VIP_BACKUP,  MOVE_OWNER_RESTARTING},
+	{SITUATION_UNCLAIMED,      GUARD_CHOSEN | GUARD_IN_USE | GUARD_NEW,
+	                                                      VIP_ELECTED},
 	{SITUATION_UNCLAIMED,      GUARD_CHOSEN | GUARD_STARTING,
 	                                                      VIP_BACKUP},
 	{SITUATION_UNCLAIMED,      GUARD_CHOSEN,               VIP_ELECTED},
@@ -49,6 +51,7 @@ static const struct vip_row rows[] = {
 	{SITUATION_RELEASING,      OTHERWISE,                 VIP_RELEASING},
 
 	{SITUATION_ELECTED,        GUARD_IN_USE | GUARD_YIELDS, VIP_CONFLICT},
+	{SITUATION_ELECTED,        GUARD_IN_USE | GUARD_NEW,   VIP_CONFLICT},
 	{SITUATION_ELECTED,        GUARD_VERIFIED,             VIP_OWNER},
 	{SITUATION_ELECTED,        GUARD_YIELDS,               VIP_PROBING},
 	{SITUATION_ELECTED,        OTHERWISE,                 VIP_OWNER},

@@ -52,6 +52,7 @@ enum vip_guard {
 	GUARD_IN_USE = 1 << 14,           /* The conflict probe found a host outside the cluster. */
 	GUARD_YIELDS = 1 << 15,           /* conflictPolicy is Yield. */
 	GUARD_OWNER_DOWN = 1 << 16,       /* This node considers the last owner down. */
+	GUARD_NEW = 1 << 17,              /* See vip_input.is_new; no node has served the VIP. */
 };
 
 struct vip_row {

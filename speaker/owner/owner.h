@@ -28,7 +28,7 @@ struct vip_claim {
 };
 
 /* Whether a host outside the cluster uses the VIP. */
-enum vip_usage { USAGE_UNKNOWN, USAGE_FREE, USAGE_TAKEN };
+enum vip_usage { USAGE_UNKNOWN, USAGE_FREE, USAGE_TAKEN, USAGE_AMBIGUOUS };
 
 /* Whether an owner without an IP in the VIP's subnet replies on that network. */
 enum vip_reach { REACH_UNKNOWN, REACH_REPLIES, REACH_SILENT };
@@ -38,6 +38,8 @@ enum vip_probe_result {
 	VIP_PROBE_NO_REPLY,
 	VIP_PROBE_REPLY,  /* Only cluster nodes or proxy ARP routers replied. */
 	VIP_PROBE_IN_USE, /* A host outside the cluster replied. */
+	/* The same, but the host may be a proxy or a node. Only yield_on_conflict yields to it. */
+	VIP_PROBE_AMBIGUOUS,
 };
 
 /* Initialize with zeros and the IP. Callers only read the fields. */
@@ -61,6 +63,7 @@ struct vip {
 	size_t n_claims;
 	bool announced; /* Another node or host has announced the VIP since the last transition. */
 
+	bool served; /* A node has replied for the VIP, or may have under MetalLB's election. */
 	enum vip_usage usage;
 	enum vip_reach reach;
 	usec_t probe_at; /* USEC_NEVER while a probe is running */
@@ -87,6 +90,11 @@ struct vip_input {
 	bool stale;   /* This node's candidates are outdated. */
 	/* Do not reply before the conflict probe has found the VIP unused. */
 	bool yield_on_conflict;
+	/*
+	 * The VIP was just allocated. Until a node has served it, the chosen node probes it while
+	 * waiting for first_announcement, and yields if it has found another host by then.
+	 */
+	bool is_new;
 	/* If the owner is restarting, this node is the best choice to reply on its behalf. */
 	bool is_proxy;
 	/*
@@ -110,9 +118,14 @@ struct vip_input {
 
 /*
  * Advances the state machine. Returns true if the caller must probe the VIP and then call
- * vip_probe_finished(). In VIP_BACKUP, the probe must use only the link in the VIP's subnet.
+ * vip_probe_finished().
  */
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now);
+/*
+ * Reports whether the probe that vip_update() has just requested tests the owner instead of looking
+ * for another host. Such a probe must use only the link in the VIP's subnet.
+ */
+bool vip_probes_owner(const struct vip *v);
 
 /*
  * Stores a peer's RECORD_CLAIM; an empty or malformed value removes it. Returns true if the peer

@@ -26,6 +26,12 @@ static inline bool is_claiming(enum vip_state state)
 	return state != VIP_BACKUP && state != VIP_PROXY;
 }
 
+/* Reports whether the VIP yields to another host only because it is new. */
+static inline bool yields_as_new(const struct owner_update *u)
+{
+	return u->in->is_new && !u->in->yield_on_conflict && !u->v->served;
+}
+
 /* Returns the health of a node, as the caller of vip_update() sees it. */
 static inline struct fitness fitness_of(const struct owner_update *u, const char *node)
 {

@@ -2,7 +2,9 @@
 #include "speaker/plan/services.h"
 
 #include <string.h>
+#include <sys/param.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 #include "speaker/plan/changes.h"
@@ -27,6 +29,8 @@ struct service_state {
 	bool has_endpoints;        /* as of the last reconciliation */
 	usec_t first_announcement; /* See struct vip_input. */
 	struct ip last_vips[2];    /* by IP family; kept while the status lacks the VIP */
+	/* By IP family, the VIP that this speaker saw the Service receive, until it is served. */
+	struct ip new_vips[2];
 	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
 	size_t n_reported[2];
 	struct unannounced unannounced;
@@ -474,11 +478,34 @@ static void first_announcement_update(struct services *s, const char *key,
 		state->first_announcement = now + RULES_WAIT;
 }
 
+static bool requests_ip(const struct service *svc)
+{
+	const struct labels *annotations = &svc->obj.meta.annotations;
+	const char *ips = labels_get(annotations, ANNOTATION_IPS)
+				  ?: labels_get(annotations, DEPRECATED_PREFIX "/loadBalancerIPs");
+
+	return *svc->load_balancer_ip || (ips && *ips);
+}
+
+/* Adds what the Service `key` knows about the VIP's first announcement to `request`. */
+static void request_add(struct services *s, const char *key, const struct service *svc,
+			const struct announce_l2_ip *l2, struct vip_request *request)
+{
+	struct service_state *state = state_of(s, key);
+
+	request->is_new &= ip_eq(&state->new_vips[ip_family_index(l2->ip.family)], &l2->ip) &&
+			   !requests_ip(svc);
+	if (l2->n_candidates > 0)
+		request->first_announcement =
+			MIN(request->first_announcement, state->first_announcement);
+}
+
 /*
  * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
  * primary Service (the first that was assigned the VIP) can make the VIP move.
  */
-static void sharer_add(struct services *s, const char *key, struct service_vip *v)
+static void sharer_add(struct services *s, const char *key, struct service_vip *v,
+		       struct vip_request *request, usec_t now)
 {
 	struct announce_service *in = arena_alloc(v->arena, sizeof(*in));
 	struct announce_decision d;
@@ -490,6 +517,9 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	const struct announce_l2_ip *other = &d.l2.ips[i];
 	struct service_state *state = state_of(s, key);
 
+	/* The Service's own reconciliation may still be in the queue. */
+	first_announcement_update(s, key, &d, now);
+	request_add(s, key, in->svc, other, request);
 	/*
 	 * MetalLB speakers elect an owner for each Service separately. If this node wins for any
 	 * Service that shares the VIP, they expect this node to reply to ARP and NDP.
@@ -516,7 +546,7 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 {
 	struct strs sharers = vips_services(s->ctx->vips, &v.l2->ip);
 	struct vip_request request = {follow, statuses_l2_nodes(s->ctx->statuses, key, v.arena),
-				      state_of(s, key)->first_announcement};
+				      USEC_NEVER, .is_new = true};
 	struct announce_l2_ip shared = *v.l2;
 
 	if (strcmp(sharers.items[0], key) != 0) {
@@ -524,8 +554,9 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		return;
 	}
 	v.l2 = &shared;
+	request_add(s, key, v.in->svc, &shared, &request);
 	for (size_t i = 1; i < sharers.n; i++)
-		sharer_add(s, sharers.items[i], &v);
+		sharer_add(s, sharers.items[i], &v, &request, now);
 	vips_elect(s->ctx->vips, &v, &request, now);
 }
 
@@ -561,6 +592,9 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 				  (old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]));
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
+		if (vips_find(s->ctx->vips, &d->ips[i])->served)
+			state_of(s, key)->new_vips[ip_family_index(d->ips[i].family)] =
+				(struct ip){0};
 		vips_describe(s->ctx->vips, &ips[i]);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		vips_filter_shares(s->ctx->vips, &v, now);
@@ -609,12 +643,32 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	unannounced_update(&state_of(s, key)->unannounced, &report, now);
 }
 
+/* Notes the VIPs that the update assigns. A VIP that returns to the status is not new. */
+static void new_vips_update(struct services *s, const char *key, const struct service *before,
+			    const struct service *after)
+{
+	for (size_t i = 0; i < after->ingress.n; i++) {
+		const char *text = after->ingress.items[i];
+		struct ip ip;
+
+		if ((before && strs_contains(&before->ingress, text)) || !ip_parse(text, &ip))
+			continue;
+		struct service_state *state = state_of(s, key);
+		size_t family = ip_family_index(ip.family);
+
+		if (!ip_eq(&state->last_vips[family], &ip))
+			state->new_vips[family] = ip;
+	}
+}
+
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after)
 {
 	const struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	for (size_t i = 0; applied && i < applied->d.l2.n_ips; i++) {
+	if (before || s->ctx->first_pass_done)
+		new_vips_update(s, key, before, after);
+	for (size_t i = 0; before && applied && i < applied->d.l2.n_ips; i++) {
 		const char *primary = vips_services(s->ctx->vips, &applied->d.ips[i]).items[0];
 
 		if (changes_request_reelection(before, after, primary))

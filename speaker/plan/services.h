@@ -38,7 +38,10 @@ bool services_is_effective(const struct plan_context *ctx, const struct announce
 			   enum announce_protocol protocol, size_t i);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_acquired(struct services *s);
-/* Starts a new election for the VIPs of a Service if the update requests one. */
+/*
+ * Notes the VIPs that a Service has received, and starts a new election if the update requests one.
+ * `before` is NULL for a Service that was not in the cache.
+ */
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after);
 /* Prepares a graceful restart: emits the pending Events and stops all elections. */

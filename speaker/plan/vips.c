@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "metallb/config_state.h"
 #include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
@@ -21,6 +22,9 @@ struct vip_entry {
 	char *moved_from, *move_cause;
 	char down_link[LINK_NAME_MAX];
 	bool reelect, reannounce;
+	bool always_yields; /* conflictPolicy is Yield. */
+	bool found_host;    /* The last probe before the announcement found `host`. */
+	struct link_peer host;
 	struct conflict conflict;
 	unsigned n_conflicts;
 	usec_t report_at; /* when to repeat the report of a conflict, or 0 */
@@ -278,6 +282,52 @@ static void last_move_set(const struct election_context *c)
 	c->e->move_cause = buf_steal(&reason);
 }
 
+/*
+ * Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
+ * enough.
+ */
+static void conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
+			    usec_t now)
+{
+	const char *link = links_name(vips->ctx->links, host->ifindex),
+		   *node = vips->ctx->opt->node_name;
+	bool suppressed = e->vip.state != VIP_OWNER;
+	char ip[IP_STR_MAX], mac[MAC_STR_MAX];
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	/*
+	 * Keep the first host, so that claims from changing MAC addresses cause no flood of writes.
+	 */
+	if (now < e->report_at)
+		return;
+	e->report_at = now + outbox_repeat_interval(ip_format(&e->vip.ip, ip));
+	mac_format(&host->mac, mac);
+	if (suppressed)
+		buf_printf(&text,
+			   "%s on interface %s of node \"%s\" uses the address %s, which is "
+			   "therefore not announced (%s)",
+			   mac, link, node, ip,
+			   e->always_yields ? "conflictPolicy: Yield"
+					    : "a new IP yields by default");
+	else
+		buf_printf(&text,
+			   "another host, %s on interface %s of node \"%s\", claims the address %s",
+			   mac, link, node, ip);
+	fault_set(vips, &e->vip.ip,
+		  &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
+						 : VIP_FAULT_ADDRESS_CONFLICT,
+				      buf_str(&text), link, &host->mac});
+	outbox_log(vips->ctx->outbox, LOG_WARN,
+		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
+		   "interface", link, "reason", buf_str(&text), NULL);
+	if (suppressed)
+		buf_add_str(&text, "; " VIP_FIX_ADDRESS_IN_USE);
+	for (size_t i = 0; i < e->n_services; i++)
+		outbox_event(vips->ctx->outbox, API_SERVICE, e->services[i], true,
+			     suppressed ? "AnnouncementSuppressed" : "AddressConflict",
+			     buf_str(&text));
+}
+
 static void conflict_forget(struct vips *vips, struct vip_entry *e)
 {
 	e->conflict = (struct conflict){0};
@@ -302,10 +352,15 @@ static void transition_report(struct vips *vips, const struct election_context *
 	transition_log(vips, vip, from, buf_str(&reason));
 	if (vip->state != VIP_CONFLICT)
 		conflict_forget(vips, c->e);
+	else if (c->e->found_host)
+		conflict_report(vips, c->e, &c->e->host, c->now);
 	if (vip->state != VIP_OWNER)
 		return;
-	if (from != VIP_PROBING && from != VIP_CONFLICT)
+	if (c->e->found_host)
+		conflict_claimed(&c->e->conflict, vips->ctx->responder, &vip->ip, c->now);
+	else if (from != VIP_PROBING && from != VIP_CONFLICT)
 		conflict_taken_over(vips->ctx->responder, &vip->ip, c->now);
+	c->e->found_host = false;
 	last_move_set(c);
 }
 
@@ -350,6 +405,16 @@ static void interfaces_narrow(const struct election_context *c, struct responder
 	entry->all_interfaces = false;
 }
 
+static struct ip cluster_ipv4_of(const struct service *svc)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < svc->cluster_ips.n; i++)
+		if (ip_parse(svc->cluster_ips.items[i], &ip) && ip.family == IP_V4)
+			return ip;
+	return (struct ip){0};
+}
+
 static void responder_update(const struct election_context *c, bool probe)
 {
 	struct responder *r = c->v->ctx->responder;
@@ -357,7 +422,8 @@ static void responder_update(const struct election_context *c, bool probe)
 	struct responder_entry entry = {.ip = vip->ip,
 					.all_interfaces = c->v->l2->all_interfaces,
 					.interfaces = c->v->l2->interfaces,
-					.proxy = vip->state == VIP_PROXY};
+					.proxy = vip->state == VIP_PROXY,
+					.cluster_ip = cluster_ipv4_of(c->v->in->svc)};
 	const char *link;
 
 	if (entry.all_interfaces)
@@ -365,9 +431,10 @@ static void responder_update(const struct election_context *c, bool probe)
 	if (entry.proxy)
 		proxy_macs_collect(c, &entry);
 	vip_responder_update(vip, r, &entry, c->now);
-	if (probe && vip->state == VIP_BACKUP) {
+	if (probe && vip_probes_owner(vip)) {
 		link_of(c->v, health_self(c->v->ctx->health), &link);
-		entry = (struct responder_entry){.ip = vip->ip, .interfaces = {&link, 1}};
+		entry.all_interfaces = false;
+		entry.interfaces = (struct strs){&link, 1};
 	}
 	if (probe)
 		responder_probe(r, &entry, c->now);
@@ -449,6 +516,18 @@ static bool is_muted(const struct service_vip *v)
 	return responder_is_muted(v->ctx->responder, links_find_by_name(v->ctx->links, link));
 }
 
+/*
+ * Reports whether conflictPolicy has its default. MetalLB's pod template comes with MetalLB's CRD,
+ * in which nobody could set Warn, so that is the default there.
+ */
+static bool new_vips_yield(const struct service_vip *v)
+{
+	for (size_t i = 0; i < v->l2->n_advs; i++)
+		if (v->l2->advs[i]->warn_on_conflict)
+			return false;
+	return v->ctx->opt->passwords_secret[0] != '\0';
+}
+
 static struct vip_input input_of(struct election_context *c, const struct vip_request *request)
 {
 	const struct plan_context *ctx = c->v->ctx;
@@ -461,6 +540,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.reelect = c->e->reelect,
 		.stale = ctx->labels_missing || health_is_outdated(ctx->health),
 		.yield_on_conflict = l2->yield_on_conflict,
+		.is_new = request->is_new && new_vips_yield(c->v),
 		.is_proxy = is_proxy(c),
 		.cold_start = !ctx->first_pass_done || c->now - ctx->ready_since < START_WAIT,
 		.just_booted = ctx->just_booted,
@@ -502,6 +582,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 	enum vip_state from = e->vip.state;
 	const char *link;
 
+	e->always_yields = in.yield_on_conflict;
 	responder_update(&c, vip_update(&e->vip, &in, now));
 	claim_publish(vips, &e->vip,
 		      e->vip.state != VIP_PROXY ||
@@ -593,6 +674,9 @@ void vips_add_service(struct vips *vips, const struct ip *ip, const char *key, u
 {
 	struct vip_entry *e = entry_get(vips, ip);
 
+	if (e->vip.state == VIP_CONFLICT &&
+	    !strs_contains(&(struct strs){e->services, e->n_services}, key))
+		e->report_at = 0; /* The next probe emits the Event for this Service too. */
 	service_unlist(e, key);
 	size_t i = e->n_services++;
 
@@ -626,6 +710,7 @@ void vips_remove_service(struct vips *vips, const struct ip *ip, const char *key
 	claim_publish(vips, &e->vip, false);
 	down_link_set(vips, e, "");
 	conflict_forget(vips, e);
+	e->found_host = false;
 	e->n_conflicts = 0;
 	for (enum vip_fault_reason r = 0; r < VIP_FAULT_REASON_COUNT; r++)
 		fault_clear(vips, ip, r);
@@ -663,42 +748,6 @@ static bool is_cluster_node(const struct vips *vips, const struct mac *mac)
 {
 	return link_state_find_mac(vips->ctx->health, mac) ||
 	       responder_is_node_mac(vips->ctx->responder, mac);
-}
-
-/*
- * Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
- * enough.
- */
-static void conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
-			    usec_t now)
-{
-	const char *link = links_name(vips->ctx->links, host->ifindex),
-		   *node = vips->ctx->opt->node_name;
-	bool suppressed = e->vip.state != VIP_OWNER;
-	char ip[IP_STR_MAX], mac[MAC_STR_MAX];
-	_cleanup_free_ char *text = xasprintf(
-		suppressed
-			? "%s on interface %s of node \"%s\" uses the address %s, which is "
-			  "therefore not announced (conflictPolicy: Yield)"
-			: "another host, %s on interface %s of node \"%s\", claims the address %s",
-		mac_format(&host->mac, mac), link, node, ip_format(&e->vip.ip, ip));
-
-	/*
-	 * Keep the first host, so that claims from changing MAC addresses cause no flood of writes.
-	 */
-	if (now < e->report_at)
-		return;
-	e->report_at = now + outbox_repeat_interval(ip);
-	fault_set(vips, &e->vip.ip,
-		  &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
-						 : VIP_FAULT_ADDRESS_CONFLICT,
-				      text, link, &host->mac});
-	outbox_log(vips->ctx->outbox, LOG_WARN,
-		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
-		   "interface", link, "reason", text, NULL);
-	for (size_t i = 0; i < e->n_services; i++)
-		outbox_event(vips->ctx->outbox, API_SERVICE, e->services[i], true,
-			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
 }
 
 static void conflict_update(struct vips *vips, struct vip_entry *e,
@@ -759,8 +808,18 @@ void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t
 		conflict_update(vips, e, result, foreign, now);
 	if (result->is_recheck)
 		return;
-	if (foreign && (e->vip.state == VIP_PROBING || e->vip.state == VIP_CONFLICT))
-		conflict_report(vips, e, &(struct link_peer){result->ifindex, result->mac}, now);
+	if (foreign && result->ambiguous)
+		outcome = VIP_PROBE_AMBIGUOUS;
+	/* A node that has lost its peers may be unable to receive, so silence proves nothing. */
+	if (outcome == VIP_PROBE_NO_REPLY && e->vip.state == VIP_CONFLICT &&
+	    health_is_cut_off(vips->ctx->health) && !responder_receives_alone(vips->ctx->responder))
+		outcome = VIP_PROBE_NOT_SENT;
+	if (e->vip.usage != USAGE_FREE && outcome != VIP_PROBE_NOT_SENT) {
+		e->found_host = foreign;
+		e->host = (struct link_peer){result->ifindex, result->mac};
+	}
+	if (foreign && e->vip.state == VIP_CONFLICT && (e->always_yields || !result->ambiguous))
+		conflict_report(vips, e, &e->host, now);
 	vip_probe_finished(&e->vip, outcome, now);
 	vips_enqueue(vips, &result->ip);
 }

@@ -29,6 +29,8 @@ struct vip_request {
 	const char *follow;        /* the owner of the Service's first VIP, or NULL */
 	struct strs reported;      /* the nodes that have a ServiceL2Status for the Service */
 	usec_t first_announcement; /* See struct vip_input. */
+	/* This speaker saw every Service receive the VIP, and none of them requests an IP. */
+	bool is_new;
 };
 
 /*

@@ -845,6 +845,7 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 		("--namespace=" NS),
 		"--ml-labels=app=metallb",
 		"--canary-service=canary",
+		"--passwords-secret=metallb-speaker-passwords",
 		"--ml-bindaddr=10.0.0.0",
 		heartbeats ? "--heartbeat-port=7947" : "--heartbeat-port=0",
 	};

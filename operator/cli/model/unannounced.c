@@ -182,8 +182,7 @@ bool cluster_explain_vip_fault(const struct cluster *cl, const struct strs *vips
 
 	if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
-		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the "
-					"pool's spec.addresses");
+		buf_add_str(&fix->text, VIP_FIX_ADDRESS_IN_USE);
 	} else if (missing) {
 		buf_add_str(why, kube_json_str(missing, "message"));
 		buf_add_str(&fix->text, "correct spec.interfaces of the L2Advertisement");

@@ -331,6 +331,7 @@ def another_host_silently_takes_the_vip(s):
 
 @fault("has an address conflict: another host", "or from the pool's spec.addresses")
 def another_host_had_the_vip_first(s):
+    s.patch("L2Advertisement", "l2", conflictPolicy="Warn")
     s.recreate(lambda: another_host_silently_takes_the_vip(s))
     return lambda: s.patch("IPAddressPool", "pool", addresses=[s.lab.cluster.plan.pool4(1, 63)])
 

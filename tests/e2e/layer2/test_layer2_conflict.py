@@ -2,6 +2,8 @@
 """Address conflict detection for VIPs: conflictPolicy, proxy ARP, and no probing on takeover."""
 
 import collections
+import contextlib
+import ipaddress
 import select
 import socket
 import time
@@ -9,6 +11,8 @@ import time
 import pytest
 
 from tests.cluster import traffic
+from tests.e2e.cli.status_output import wait_output
+from tests.e2e.lab import SYSTEM
 from tests.e2e.layer2.announcements import label_node, statuses
 from tests.e2e.layer2.other_hosts import configured_on, interface_mac
 from tests.e2e.layer2.timing import FIRST_ANNOUNCEMENT_S
@@ -39,16 +43,17 @@ def probes(sniffer, address):
     return seen
 
 
-def test_yield_policy_does_not_announce_an_ip_in_use(lab):
-    """With conflictPolicy Yield, a VIP that another host uses is announced only after that host releases the address.
-    IPv4 and IPv6 are handled independently.
+@pytest.mark.parametrize("policy", [None, "Yield"])
+def test_an_ip_in_use_is_not_announced(lab, policy):
+    """By default and with conflictPolicy Yield, a new VIP that another host uses is announced only after that host releases
+    the address. IPv4 and IPv6 are handled independently.
     """
     other_host, client = lab.cluster.client("outsider"), lab.cluster.client()
     mac = interface_mac(other_host)
     v4, v6 = first_addresses(lab)
     with configured_on(other_host, v6):
         with configured_on(other_host, v4):
-            assert set(create_service(lab, "Yield", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
+            assert set(create_service(lab, policy, ipFamilyPolicy="RequireDualStack")) == {v4, v6}
             for address in (v4, v6):
                 lab.wait(
                     lambda a=address: [e for e in lab.events("web", SUPPRESSED) if f"address {a}," in e["message"]],
@@ -65,12 +70,37 @@ def test_yield_policy_does_not_announce_an_ip_in_use(lab):
     lab.wait_single_owner(v6, 20)
 
 
-def test_warn_policy_announces_and_emits_an_event(lab):
+def test_new_ip_keeps_yielding_on_another_node_until_warn_is_set(lab):
+    other_host, client = lab.cluster.client("outsider"), lab.cluster.client()
+    mac = interface_mac(other_host)
+    (v4, _) = first_addresses(lab)
+    with configured_on(other_host, v4), traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
+        assert create_service(lab, None) == [v4]
+        message = lab.wait_event("web", SUPPRESSED)["message"]
+        fix = message.split("; ", 1)[1]
+        assert "spec.conflictPolicy of the L2Advertisement to Warn" in fix
+        for command in (["status"], ["why", f"{lab.namespace}/web"]):
+            wait_output(lab, command, 1, mac, fix)
+        (first,) = (node.name for node in lab.cluster.nodes if f'"{node.name}"' in message)
+        label_node(lab, first, "")
+        try:
+            lab.wait(lambda: any(f'"{first}"' not in e["message"] for e in lab.events("web", SUPPRESSED)), 20, "another node")
+            assert set(client.arping(v4)) == {mac}
+            assert {item.sender_mac for item in sniffer.arp(v4)} <= {mac}
+        finally:
+            label_node(lab, first, None)
+        lab.api.patch("L2Advertisement", "l2", {"spec": {"conflictPolicy": "Warn"}}, SYSTEM)
+        lab.wait(lambda: set(client.arping(v4)) - {mac}, 10, "an additional ARP reply from a node")
+        lab.wait_event("web", "AddressConflict")
+
+
+@pytest.mark.parametrize("requested", [False, True])
+def test_warn_policy_or_a_request_announces_and_emits_an_event(lab, requested):
     other_host, client = lab.cluster.client("outsider"), lab.cluster.client()
     mac = interface_mac(other_host)
     (v4, _) = first_addresses(lab)
     with configured_on(other_host, v4):
-        assert create_service(lab, None) == [v4]
+        assert (create_service(lab, None, loadBalancerIP=v4) if requested else create_service(lab, "Warn")) == [v4]
         event = lab.wait_event("web", "AddressConflict")
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
         lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "an additional ARP reply from a node")
@@ -121,7 +151,11 @@ def announce_once(v4, v6):
 
 
 class ProxyArpRouter(traffic.Worker):
-    """Replies to every ARP request, including probes, as some routers with proxy ARP do."""
+    """Replies to the ARP requests for a subnet, including probes, as some routers with proxy ARP do."""
+
+    def __init__(self, ns, subnet):
+        self.subnet = ipaddress.ip_network(subnet, strict=False)
+        super().__init__(ns)
 
     def body(self):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
@@ -135,6 +169,8 @@ class ProxyArpRouter(traffic.Worker):
                 request = traffic.parse_arp(sock.recv(2048), 0)
                 if not request or request.operation != 1 or request.gratuitous or request.source == traffic.mac_text(mac):
                     continue
+                if ipaddress.ip_address(request.target_ip) not in self.subnet:
+                    continue
                 frame = bytearray(traffic.arp_frame(mac, request.target_ip, request.sender_ip))
                 frame[0:6] = frame[32:38] = bytes.fromhex(request.source.replace(":", ""))
                 frame[21] = 2
@@ -142,15 +178,16 @@ class ProxyArpRouter(traffic.Worker):
                 self.replies_sent += 1
 
 
-def test_proxy_arp_is_no_conflict(lab):
+@pytest.mark.parametrize("policy, prefix", [("Yield", 0), (None, 0), (None, 28)])
+def test_proxy_arp_is_no_conflict(lab, policy, prefix):
     """The router uses Linux proxy_arp and also replies to probes. The router is a new host, because speakers cache the
     result of proxy ARP detection per MAC address for a minute.
     """
-    other_host = lab.cluster.client("router")
+    other_host = lab.cluster.client(f"router{prefix}{policy or ''}".lower())
     other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
     try:
-        with ProxyArpRouter(other_host.ns) as router:
-            (address,) = create_service(lab, "Yield")
+        with ProxyArpRouter(other_host.ns, f"{first_addresses(lab)[0]}/{prefix}") as router:
+            (address,) = create_service(lab, policy)
             lab.wait(lambda: lab.events("web", "nodeAssigned"), 10, "the Service announced")
             assert router.replies_sent > 0
         assert lab.events("web", SUPPRESSED) == []
@@ -162,11 +199,48 @@ def test_proxy_arp_is_no_conflict(lab):
         other_host.ns.sysctl(net__ipv4__conf__all__forwarding=0)
 
 
-def test_probed_once_and_never_when_taking_over(lab):
+def test_proxy_ndp_does_not_keep_a_new_ip_unannounced(lab):
+    """Linux proxies single IPs, and also replies to probes for them."""
+    router = lab.cluster.client("ndproxy")
+    _, v6 = first_addresses(lab)
+    with contextlib.ExitStack() as undo, traffic.Sniffer(lab.cluster.client().ns) as sniffer:
+        router.ns.sysctl(net__ipv6__conf__eth0__proxy_ndp=1, net__ipv6__conf__eth0__forwarding=1)
+        router.ns.ip(f"-6 neigh add proxy {v6} dev eth0")
+        undo.callback(router.ns.ip, f"-6 neigh del proxy {v6} dev eth0")
+        assert create_service(lab, None, ipFamilies=["IPv6"]) == [v6]
+        lab.wait_event("web", "nodeAssigned")
+        assert interface_mac(router) in announcements(sniffer, v6)
+    assert lab.events("web", SUPPRESSED) == []
+
+
+def test_nodes_in_ipvs_mode_do_not_keep_a_new_ip_unannounced(lab):
+    """Without strictARP, a node replies on every interface for the IPs that kube-proxy binds. One more machine stands for
+    a node that has no speaker and none of whose IPs is known.
+    """
+    v4, _ = first_addresses(lab)
+    worker = lab.cluster.client("worker")
+    lab.pool()
+    lab.l2()
+    lab.service("web")
+    assert lab.wait_addresses("web") == [v4]
+    with contextlib.ExitStack() as undo:
+        for ns in (worker.ns, *(node.ns for node in lab.cluster.nodes)):
+            for address in (v4, lab.get("web")["spec"]["clusterIP"]):
+                ns.ip(f"addr add {address}/32 dev lo")
+                undo.callback(ns.ip, f"addr del {address}/32 dev lo")
+        assert len(set(lab.cluster.client().arping(v4))) == len(lab.cluster.nodes) + 1
+        lab.backend("web", replicas=1)
+        lab.wait_event("web", "nodeAssigned")
+        time.sleep(3)
+    assert lab.events("web", SUPPRESSED) == [] and lab.events("web", "AddressConflict") == []
+
+
+@pytest.mark.parametrize("policy", [None, "Yield"])
+def test_probed_once_and_never_when_taking_over(lab, policy):
     """Three probes precede the first announcement. A takeover sends none, so it is not delayed."""
     client = lab.cluster.client()
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
-        (address,) = create_service(lab, "Yield")
+        (address,) = create_service(lab, policy)
         lab.wait_single_owner(address)
         seen = probes(sniffer, address)
         announced = min(item.at for item in sniffer.arp(address) if item.gratuitous)

@@ -95,12 +95,12 @@ static void l2advertisement_is_decoded(void **state)
 
 	assert_string_equal(a->pools.items[0], "p");
 	assert_string_equal(a->interfaces.items[0], "eth0");
-	assert_string_equal(a->conflict_policy, "Warn");
+	assert_string_equal(a->conflict_policy, "");
 	assert_int_equal(a->preferred[0].weight, 100);
 	assert_int_equal(a->n_preferred, 1);
 	api_object_free(&a->obj);
 	a = decode_ok(API_L2ADVERTISEMENT, "{" META "}");
-	assert_string_equal(a->conflict_policy, "Warn");
+	assert_string_equal(a->conflict_policy, "");
 	api_object_free(&a->obj);
 }
 

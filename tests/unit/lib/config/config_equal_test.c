@@ -119,7 +119,7 @@ static void test_config(void **state)
 #define T struct config_l2adv
 	CHECK(&b.l2, EQUAL, STR(name), F(all_interfaces), NAMES(interfaces), NAMES(nodes),
 	      SELECT(service_selectors), NAMES(scored_nodes), FIELD_TO(T, scores, &(int64_t){1}),
-	      F(yield_on_conflict), F(spread_connections));
+	      F(yield_on_conflict), F(warn_on_conflict), F(spread_connections));
 #undef T
 #define T struct config_bgpadv
 	CHECK(&b.bgp, EQUAL, STR(name), F(aggregation_length), F(aggregation_length_v6),

@@ -28,10 +28,11 @@ static void row_format(const struct vip_row *row, struct buf *out)
 						 "probing",   "owner",     "releasing",
 						 "elected"};
 	static const char *const guards[] = {
-		"no candidate", "chosen",    "chosen silent", "chosen restarting", "may move",
-		"current",      "starting",  "successor",     "owner off network", "overdue",
-		"best proxy",   "proxying",  "peer proxying", "verified",          "in use",
-		"yields",       "owner down"};
+		"no candidate",      "chosen",   "chosen silent", "chosen restarting",
+		"may move",          "current",  "starting",      "successor",
+		"owner off network", "overdue",  "best proxy",    "proxying",
+		"peer proxying",     "verified", "in use",        "yields",
+		"owner down",        "new"};
 	const char *separator = "";
 
 	assert_int_equal(row->guard >> ARRAY_SIZE(guards), 0);
@@ -1380,6 +1381,101 @@ static void test_unverified_vip_is_probed_by_the_next_node(void **state)
 	lab_free(lab);
 }
 
+/* All nodes have seen the VIP's allocation, and A has started its probe. */
+static struct lab *lab_with_new_vip(void)
+{
+	struct lab *lab = lab_new();
+
+	for (size_t i = 0; i < NODES; i++) {
+		lab->nodes[i].in.is_new = true;
+		lab->nodes[i].in.first_announcement = lab->now + RULES_WAIT;
+	}
+	assert_string_equal(run(lab, STEP), "---");
+	for (size_t i = 0; i < NODES; i++)
+		assert_int_equal(lab->nodes[i].probes, i == A);
+	assert_false(vip_probes_owner(&lab->nodes[A].vip));
+	return lab;
+}
+
+static void probe_finish(struct lab *lab, size_t i, enum vip_probe_result result)
+{
+	vip_probe_finished(&lab->nodes[i].vip, result, lab->now);
+	lab->nodes[i].dirty = true;
+}
+
+static void test_new_vip_is_not_delayed_by_its_probe(void **state)
+{
+	static const enum vip_probe_result results[] = {VIP_PROBE_NOT_SENT, VIP_PROBE_NO_REPLY,
+							VIP_PROBE_REPLY, VIP_PROBE_AMBIGUOUS};
+
+	(void)state;
+	for (size_t i = 0; i <= ARRAY_SIZE(results); i++) {
+		struct lab *lab = lab_with_new_vip();
+
+		if (i < ARRAY_SIZE(results))
+			probe_finish(lab, A, results[i]);
+		assert_string_equal(run(lab, RULES_WAIT - STEP), "---");
+		assert_string_equal(run(lab, STEP), "O--");
+		assert_int_equal(lab->nodes[A].probes, 1);
+		probe_finish(lab, A, VIP_PROBE_IN_USE); /* too late */
+		assert_string_equal(run(lab, 2 * PROBE_RETRY), "O--");
+		lab_free(lab);
+	}
+}
+
+static void test_successor_keeps_yielding_a_new_vip(void **state)
+{
+	struct lab *lab = lab_with_new_vip();
+
+	(void)state;
+	probe_finish(lab, A, VIP_PROBE_IN_USE);
+	assert_string_equal(run(lab, SOON), "C--");
+	assert_string_equal(run(lab, 2 * PROBE_RETRY), "C--");
+	probe_finish(lab, A, VIP_PROBE_NOT_SENT);
+	assert_string_equal(run(lab, SOON), "C--");
+	crash(&lab->nodes[A]);
+	views_set(lab, "bc", "x00");
+	assert_string_equal(run(lab, SOON), "-C-");
+	views_set(lab, "c", "x00");
+	assert_string_equal(run(lab, SOON), "--C");
+	assert_int_equal(lab->takeovers, 0);
+	assert_int_equal(lab->nodes[C].probes, 1);
+	probe_finish(lab, C, VIP_PROBE_NO_REPLY);
+	assert_string_equal(run(lab, SOON), "--O");
+	lab_free(lab);
+}
+
+/* B has restarted or has an earlier version. Once B has served the VIP, no node yields it. */
+static void test_served_vip_is_no_longer_new(void **state)
+{
+	struct lab *lab = lab_with_new_vip();
+
+	(void)state;
+	lab->nodes[B].in.is_new = false;
+	probe_finish(lab, A, VIP_PROBE_IN_USE);
+	assert_string_equal(run(lab, 2 * PROBE_RETRY), "C--");
+	views_set(lab, "b", "000");
+	assert_string_equal(run(lab, SOON), "-O-");
+	probe_finish(lab, A, VIP_PROBE_IN_USE);
+	crash(&lab->nodes[B]);
+	views_set(lab, "ac", "0x0");
+	assert_string_equal(run(lab, STEP), "O--");
+	lab_free(lab);
+}
+
+static void test_hash_election_ends_the_yielding_of_a_new_vip(void **state)
+{
+	struct lab *lab = lab_with_new_vip();
+
+	(void)state;
+	probe_finish(lab, A, VIP_PROBE_IN_USE);
+	assert_string_equal(run(lab, SOON), "C--");
+	for (size_t i = 0; i < NODES; i++)
+		lab->nodes[i].in.hash_only = lab->nodes[i].dirty = true;
+	assert_string_equal(run(lab, SOON), "O--");
+	lab_free(lab);
+}
+
 static void test_late_confirmation_does_not_make_a_majority(void **state)
 {
 	(void)state;
@@ -1596,6 +1692,7 @@ static void test_no_lost_wakeup(void **state)
 		for (size_t i = 0; i < NODES; i++) {
 			lab->nodes[i].stalled = i >= n_nodes;
 			lab->nodes[i].in.yield_on_conflict = seed % 3 == 0;
+			lab->nodes[i].in.is_new = seed % 3 == 1;
 		}
 		for (int step = 0; step < 20; step++) {
 			inputs_randomize(&lab->nodes[random_below(&random, n_nodes)], &random);
@@ -1615,6 +1712,10 @@ int main(void)
 		cmocka_unit_test(test_design_document_has_the_same_table),
 		cmocka_unit_test(test_every_row_is_reachable_and_every_situation_is_covered),
 		cmocka_unit_test(test_elect),
+		cmocka_unit_test(test_new_vip_is_not_delayed_by_its_probe),
+		cmocka_unit_test(test_successor_keeps_yielding_a_new_vip),
+		cmocka_unit_test(test_served_vip_is_no_longer_new),
+		cmocka_unit_test(test_hash_election_ends_the_yielding_of_a_new_vip),
 		cmocka_unit_test(test_failover_without_preemption_until_requested),
 		cmocka_unit_test(test_speakers_that_start_together_wait),
 		cmocka_unit_test(test_handover_against_the_successors_ranking),

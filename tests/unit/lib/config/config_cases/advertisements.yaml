@@ -37,9 +37,10 @@ objects:
   l2 k: {serviceSelectors: [{matchLabels: {a: b}}]}
   l2 l: {preferredNodeSelectors: [{weight: 1, preference: {}}]}
   l2 m: {preferredNodeSelectors: [{weight: 1, preference: {}}]}
+  l2 o: {conflictPolicy: Warn}
 config: |
-  advertised p l2=a,c,d,e,g,h,i,j,k,l,m
-  advertised q l2=b,c,d,e,g,h,i,j,k,l,m
+  advertised p l2=a,c,d,e,g,h,i,j,k,l,m,o
+  advertised q l2=b,c,d,e,g,h,i,j,k,l,m,o
 ---
 name: selectors that differ in one part are not duplicates
 objects:
