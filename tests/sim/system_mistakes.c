@@ -203,6 +203,7 @@ static void start(struct scenario *t)
 	s->on_object_change = check_write;
 	for (unsigned i = 0; i < s->n; i++) {
 		node_init(s, i, true);
+		s->nodes[i].opt.passwords_secret = ""; /* No simulated operator copies them. */
 		node_put(s, i, ",'rack':'a'", true);
 	}
 	repair(s);
