@@ -6,13 +6,12 @@
 #ifndef OPERATOR_REQUEST_H
 #define OPERATOR_REQUEST_H
 
+#include "metallb/keys.h"
 #include "operator/ipam/allocator.h"
 
 #define ANNOTATION_POOL      "metallb.io/address-pool"
-#define ANNOTATION_IPS       "metallb.io/loadBalancerIPs"
 #define ANNOTATION_SHARING   "metallb.io/allow-shared-ip"
 #define ANNOTATION_LAST_IPS  "metallb.io/last-allocated-ips"
-#define DEPRECATED_PREFIX    "metallb.universe.tf"
 #define REQUEST_IPS_TEXT_MAX 1024u /* maximum length of ANNOTATION_IPS in bytes */
 
 /*
