@@ -14,7 +14,10 @@
 #define LABEL_REVISION "metallb.io/revision"
 /* The number of those resources. */
 #define ANNOTATION_REVISION_COUNT "metallb.io/revision-count"
-/* The address ranges of their pools, each as POOL=RANGE, separated by spaces. */
+/*
+ * The address ranges of their pools, each as POOL=RANGE, separated by spaces. If that exceeds
+ * 2 KiB, only the ranges beside those of this pool, or of the pools that this advertisement names.
+ */
 #define ANNOTATION_REVISION_POOLS "metallb.io/revision-pools"
 /* The object's name in the values. It differs from the name of a copy. */
 #define ANNOTATION_RENDERED_AS "metallb.io/rendered-as"

@@ -3,12 +3,11 @@
 
 import json
 import re
-import subprocess
 
 import pytest
 
-from tests.cluster.images import build_directory, find_program
-from tests.helm.chart import ChartError, both_helms, objects, render, requires_helm, run
+from tests.helm.chart import ChartError, both_helms, objects, requires_helm, run
+from tests.helm.inputs import resources, validate
 
 pytestmark = requires_helm()
 
@@ -21,18 +20,6 @@ VALUES = {
     "bfdProfiles": {"fast": {"receiveInterval": 100}},
     "communities": {"known": {"communities": [{"name": "local", "value": "65535:65281"}]}},
 }
-
-
-def resources(values, **options):
-    found = render({"crds": {"enabled": False}, **values}, **options)
-    return {name: obj for (_, name), obj in found.items() if obj["apiVersion"].startswith("metallb.io/")}
-
-
-def validate(*found):
-    """Returns the errors of `kubectl metallb validate`."""
-    done = subprocess.run([find_program(build_directory(), "kubectl-metallb"), "validate", "-"], capture_output=True, text=True,
-                          input="".join(f"---\n{json.dumps(obj)}\n" for obj in found), check=False)
-    return done.stdout + done.stderr if done.returncode else ""
 
 
 @both_helms
@@ -77,7 +64,7 @@ def test_helm_deletes_no_crd():
 @pytest.mark.parametrize("values, message", [
     ({"ipAddressPools": {"a": {}}}, "IPAddressPool a: spec.addresses: is required"),
     ({"ipAddressPools": {"a": {"addresses": "192.0.2.0/28"}}}, 'IPAddressPool a: spec.addresses: "192.0.2.0/28" must be of type array'),
-    ({"ipAddressPools": {"a": {"addresses": [1]}}}, "IPAddressPool a: spec.addresses[0]: 1 must be of type string"),
+    ({"ipAddressPools": {"a": {"addresses": [1]}}}, "IPAddressPool a: spec.addresses[0]: 1 must be of type string; put it in quotes"),
     ({"ipAddressPools": {"a": {"spec": {}}}}, "IPAddressPool a: spec.spec: the CRD has no such field"),
     ({"ipAddressPools": {"a": {"serviceAllocation": {"priority": "high"}}}}, 'spec.serviceAllocation.priority: "high" must be of type integer'),
     ({"ipAddressPools": {"My_Pool": {"addresses": ["192.0.2.0/28"]}}}, "My_Pool"),

@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from tests.helm.chart import CHART, VALUES, both_helms, container, pod, pod_template, render, requires_helm, run, warnings
+from tests.helm.inputs import nest
 
 pytestmark = requires_helm()
 
@@ -52,6 +53,9 @@ MARK = 4321
 SAMPLES = {int: MARK, str: f"x{MARK}", dict: {"key": f"x{MARK}"}, list: [{"name": f"x{MARK}", "percent": MARK}]}
 # Samples for the values that accept only certain contents, by the last part of the path.
 ENUMS = {"logLevel": "debug", "webhookMode": "disabled", "validationFailurePolicy": "Ignore", "timeout": f"{MARK}ms"}
+ENUMS |= dict.fromkeys(("bgpGracefulShutdownTime", "l2GracefulRestartTime", "heartbeatTimeout"), f"{MARK}ms")
+ENUMS |= dict.fromkeys(("minVersion", "tlsMinVersion"), "VersionTLS12") | {"curvePreferences": "29", "mlBindAddrOverride": f"{MARK}::1"}
+ENUMS |= dict.fromkeys(("cipherSuites", "tlsCipherSuites"), "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 ENUMS |= {key: {f"x{MARK}": {}} for key in ("l2Advertisements", "bgpAdvertisements", "bfdProfiles", "communities")}
 ENUMS |= {"ipAddressPools": {"a": {"addresses": [f"{MARK}::/64"]}}, "bgpPeers": {"a": {"myASN": MARK}}}
 # Base values for the tests. They enable the features that other values depend on, and disable the CRDs, which are slow
@@ -75,17 +79,6 @@ def flatten(values, prefix=""):
             yield from flatten(value, f"{prefix}{key}.")
         else:
             yield prefix + key, value
-
-
-def nest(flat):
-    values = {}
-    for path, value in flat.items():
-        *parents, key = path.split(".")
-        level = values
-        for parent in parents:
-            level = level.setdefault(parent, {})
-        level[key] = value
-    return values
 
 
 DEFAULTS = dict(flatten(yaml.safe_load((CHART / "values.yaml").read_text())))
@@ -128,12 +121,14 @@ def render_many(directory, cases, helm):
 def test_every_value_takes_effect_or_is_named(tmp_path, helm):
     cases = list(changes())
     needed = {"frrk8s.external": {"frrk8s.namespace": "frr"}}
+    needed |= dict.fromkeys(("tls.cipherSuites", "controller.tlsCipherSuites"), {"tls.minVersion": "VersionTLS12"})
     values = [nest({**BASE, **needed.get(path, {}), path: value}) for path, value in cases]
     base, again, *results = render_many(tmp_path, [nest(BASE), nest(BASE), *values], helm)
     assert base == again and not base[1] and str(MARK) not in base[0]
     wrong = []
     for (path, value), (manifest, warned) in zip(cases, results, strict=True):
         effective = str(MARK) in manifest if str(MARK) in str(value) else manifest != base[0]
+        effective &= not path.endswith("ipherSuites") or value in manifest
         named = any(f"{path}.key.".startswith(f"{warning}.") for warning in warned)
         if effective == named:
             wrong.append((path, value, "has an effect, yet is named" if named else "is silently ignored"))

@@ -12,11 +12,16 @@ l2Advertisements: L2Advertisement
 {{- /*
 Fails if .value, at the field .path, has a field that the OpenAPI .schema lacks, or has another structure. Helm 3 would
 let the API server drop a misspelled field. Removes null fields. Prints nothing.
+The error omits a value that could be or contain a password.
 */ -}}
 {{- define "metallb.checkFields" -}}
 {{- $expected := get (dict "object" "map" "array" "slice" "string" "string" "boolean" "bool" "integer" "float64") (.schema.type | default "") }}
 {{- if and $expected (not (kindIs $expected .value)) }}
-{{- fail (printf "%s: %s must be of type %s" .path (toJson .value) .schema.type) }}
+{{- $value := toJson .value }}
+{{- if regexMatch `(?i)^[\[{]|passw` (print $value .path) }}{{ $value = "the value" }}{{ end }}
+{{- $isScalar := not (has (kindOf .value) (list "map" "slice")) }}
+{{- $fix := and (eq $expected "string") $isScalar | ternary "; put it in quotes, or use --set-string" "" }}
+{{- fail (printf "%s: %s must be of type %s%s" .path $value .schema.type $fix) }}
 {{- else if eq $expected "slice" }}
 {{- range $i, $item := .value }}
 {{- include "metallb.checkFields" (dict "value" $item "schema" $.schema.items "path" (printf "%s[%d]" $.path $i)) }}
@@ -53,6 +58,21 @@ let the API server drop a misspelled field. Removes null fields. Prints nothing.
 {{- end }}
 {{- end }}
 {{- toJson $found }}
+{{- end }}
+
+{{- /* The names of the cluster's resources for .key that Helm deletes if the values omit them, as a JSON list. */ -}}
+{{- define "metallb.prunedNames" -}}
+{{- $names := dict }}
+{{- range $name, $live := include "metallb.liveObjects" . | fromJson }}
+{{- /* A copy of such a resource, and a resource of a parent chart, also have the annotations of the release. */}}
+{{- if and (include "metallb.isPruned" (dict "root" $.root "live" $live)) (include "metallb.isRendered" $live) }}{{ $_ := set $names $name true }}{{ end }}
+{{- end }}
+{{- keys $names | sortAlpha | toJson }}
+{{- end }}
+
+{{- /* "true" if this chart rendered the live object in the argument. */ -}}
+{{- define "metallb.isRendered" -}}
+{{- if eq (dig "metadata" "annotations" "metallb.io/rendered-as" "" .) .metadata.name }}true{{ end }}
 {{- end }}
 
 {{- /* The entries of the values in metallb.kinds, without null entries, as JSON. */ -}}

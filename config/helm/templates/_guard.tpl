@@ -38,7 +38,53 @@
 {{- fail (printf "%s: Helm 3 cannot write these resources while it replaces MetalLB; add them in a second upgrade" $key) }}
 {{- end }}
 {{- end }}
+{{- if .Release.IsUpgrade }}{{ include "metallb.guardOmission" . }}{{ end }}
 {{- include "metallb.guardFrrK8s" . }}
+{{- end }}
+
+{{- /* "true" if a pool in the cluster has assigned IPs. */ -}}
+{{- define "metallb.hasAssignedIPs" -}}
+{{- $unreported := false }}
+{{- range include "metallb.liveObjects" (dict "root" . "key" "ipAddressPools") | fromJson }}
+{{- if not .status }}{{ $unreported = true }}{{ else if or .status.assignedIPv4 .status.assignedIPv6 }}true{{ end }}
+{{- end }}
+{{- /* A pool that was created while the operator is stopped has no status, but the speakers announce its IPs. */}}
+{{- if $unreported }}
+{{- range dig "items" list (lookup "v1" "Service" "" "") }}
+{{- if and (dig "metadata" "annotations" "metallb.io/ip-allocated-from-pool" "" .) (dig "status" "loadBalancer" "ingress" list .) }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /*
+Rejects an upgrade whose values omit all pools, all advertisements or all peers of the release while IPs are assigned.
+Helm drops the previous values as soon as a command has --set or --values, unless a flag says otherwise.
+*/ -}}
+{{- define "metallb.guardOmission" -}}
+{{- $configuration := include "metallb.configuration" . | fromJson }}
+{{- $omitted := list }}{{ $deleted := list }}
+{{- range $keys := list (list "ipAddressPools") (list "l2Advertisements" "bgpAdvertisements") (list "bgpPeers") }}
+{{- if not (pick $configuration (first $keys) (last $keys)) }}
+{{- range $key := $keys }}
+{{- with include "metallb.prunedNames" (dict "root" $ "key" $key) | fromJsonArray }}
+{{- $kind := printf "%s.metallb.io/" (lower $key) }}
+{{- $omitted = append $omitted $key }}
+{{- $deleted = append $deleted (print $kind (join (print " " $kind) .)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $omitted }}
+{{- if include "metallb.hasAssignedIPs" . }}
+{{- $ns := .Release.Namespace }}
+{{- fail (list
+  (printf "The new values have no %s, so Helm would delete those of the release while Services use their IPs. Nothing was changed." (join ", " $omitted))
+  "To keep the release's values, add your --set and --values options to this command:"
+  (printf "  helm upgrade %s \"$CHART\" --namespace %s --reset-then-reuse-values" .Release.Name $ns)
+  "To delete the resources on purpose, which can take VIPs down, run this command before the upgrade:"
+  (printf "  kubectl -n %s delete %s" $ns (join " " $deleted)) | join "\n") }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- /* Rejects an upgrade that would close all sessions of MetalLB's bundled frr-k8s at once, or delete a user's FRRConfiguration. */ -}}

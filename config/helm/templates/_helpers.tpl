@@ -102,7 +102,8 @@ subjects:
 
 {{- /*
 Restores the defaults that are missing from .Values: a key was set to null, or --reuse-values brought the values of
-another chart. A missing boolean is false, as in MetalLB's chart. Every template calls this first. Prints nothing.
+another chart. A missing boolean is false, as in MetalLB's chart. A number becomes a string if the default is one.
+Every template calls this first. Prints nothing.
 */ -}}
 {{- define "metallb.defaults" -}}
 {{- /* These booleans stay on. MetalLB's values lack one, and Helm enables a subchart whose condition is missing. */}}
@@ -111,6 +112,9 @@ another chart. A missing boolean is false, as in MetalLB's chart. Every template
 {{- if and (kindIs "map" $values) (kindIs "invalid" (index $values $key)) }}{{ $_ := set $values $key true }}{{ end }}
 {{- end }}
 {{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml }}
+{{- if not $defaults.image }}
+{{- fail "The chart's symbolic links, such as files/defaults.yaml, are missing; Flux omits them from a GitRepository. Install the packaged chart from an archive or an OCI registry; see \"Install from a Git URL\" in docs/how-to/gitops.md" }}
+{{- end }}
 {{- /* So does an alert that MetalLB's values lack, if only its labels are set. */}}
 {{- range $key, $values := (.Values.prometheus | default dict).prometheusRule | default dict }}
 {{- $default := index $defaults.prometheus.prometheusRule $key }}
@@ -128,7 +132,17 @@ another chart. A missing boolean is false, as in MetalLB's chart. Every template
 {{- include "metallb.fill" (dict "values" $value "defaults" $default) }}
 {{- else if or (kindIs "invalid" $value) (eq (toString $value) "") (and (kindIs "map" $default) (not $value)) }}
 {{- $_ := set $.values $key (ternary false $default (kindIs "bool" $default)) }}
+{{- else if and (kindIs "string" $default) (has (kindOf $value) (list "float64" "int64")) }}
+{{- $_ := set $.values $key (include "metallb.string" $value) }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* A scalar as text. Helm reads the numbers in a values file as floating point, which toString prints as in 2.0240131e+07. */ -}}
+{{- define "metallb.string" -}}
+{{- if not (kindIs "float64" .) }}{{ toString . }}
+{{- else if lt (maxf . (mulf . -1)) 9007199254740992.0 }}{{ toJson . }}
+{{- else }}{{ fail (printf "Helm has rounded a number in the values to %v; put the number in quotes" .) }}
 {{- end }}
 {{- end }}
 
@@ -139,7 +153,14 @@ another chart. A missing boolean is false, as in MetalLB's chart. Every template
 
 {{- /* Like metallb.override, for labels and annotations, whose values must be strings. */ -}}
 {{- define "metallb.overrideStrings" -}}
-{{- range $key, $value := .by }}{{ $_ := set $.in $key (toString $value) }}{{ end }}
+{{- range $key, $value := .by }}{{ $_ := set $.in $key (include "metallb.string" $value) }}{{ end }}
+{{- end }}
+
+{{- /* The labels or annotations in the argument, with strings as values, as YAML. */ -}}
+{{- define "metallb.strings" -}}
+{{- $strings := dict }}
+{{- include "metallb.overrideStrings" (dict "in" $strings "by" .) }}
+{{- toYaml $strings }}
 {{- end }}
 
 {{- /* The names of the FRRConfigurations in the cluster, as a YAML list. */ -}}

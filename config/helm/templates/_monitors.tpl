@@ -4,7 +4,7 @@
 {{- $labels := merge (include "metallb.labels" .root | fromYaml) (.labels | default dict) }}
 {{- include "metallb.overrideStrings" (dict "in" $labels "by" .own.additionalLabels) }}
 {{- $metadata := dict "name" .name "namespace" .root.Release.Namespace "labels" $labels }}
-{{- with .own.annotations }}{{ $_ := set $metadata "annotations" . }}{{ end }}
+{{- with .own.annotations }}{{ $_ := set $metadata "annotations" (include "metallb.strings" . | fromYaml) }}{{ end }}
 {{- toYaml $metadata }}
 {{- end }}
 

@@ -62,9 +62,8 @@
 {{- end }}
 {{- end }}
 
-{{- /* "true" if the namespace has a pool already, as it does after a migration. */ -}}
+{{- /* "true" if the namespace has a pool that stays without the values, as it does after a migration. */ -}}
 {{- define "metallb.hasPools" -}}
-{{- if .Capabilities.APIVersions.Has "metallb.io/v1beta1/IPAddressPool" }}
-{{- if dig "items" list (lookup "metallb.io/v1beta1" "IPAddressPool" .Release.Namespace "") }}true{{ end }}
-{{- end }}
+{{- $pools := dict "root" . "key" "ipAddressPools" }}
+{{- if gt (include "metallb.liveObjects" $pools | fromJson | len) (include "metallb.prunedNames" $pools | fromJsonArray | len) }}true{{ end }}
 {{- end }}

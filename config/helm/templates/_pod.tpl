@@ -16,7 +16,7 @@ app.kubernetes.io/component: {{ .component }}
 {{- define "metallb.extraLabels" -}}
 {{- range $key, $value := omit .values.labels "app" "component" "helm.sh/chart" "app.kubernetes.io/name"
   "app.kubernetes.io/instance" "app.kubernetes.io/component" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" }}
-{{ quote $key }}: {{ toString $value | quote }}
+{{ quote $key }}: {{ include "metallb.string" $value | quote }}
 {{- end }}
 {{- end }}
 
@@ -103,20 +103,23 @@ volumes:
 
 {{- /* The flags that all programs accept. */ -}}
 {{- define "metallb.args" -}}
-{{- $v := .root.Values -}}
+{{- $v := .root.Values }}
+{{- $tls := dict "minVersion" ($v.tls.minVersion | default $v.controller.tlsMinVersion)
+  "cipherSuites" ($v.tls.cipherSuites | default $v.controller.tlsCipherSuites) "curvePreferences" $v.tls.curvePreferences }}
+{{- include "metallb.checkTLS" $tls -}}
 - --port={{ int $v.prometheus.metricsPort }}
 - --log-level={{ .values.logLevel }}
 - --health-probe-port={{ int .values.livenessProbe.port }}
 {{- with $v.loadBalancerClass }}
 - {{ print "--lb-class=" . | quote }}
 {{- end }}
-{{- with $v.tls.minVersion | default $v.controller.tlsMinVersion }}
+{{- with $tls.minVersion }}
 - {{ print "--tls-min-version=" . | quote }}
 {{- end }}
-{{- with $v.tls.cipherSuites | default $v.controller.tlsCipherSuites }}
+{{- with $tls.cipherSuites }}
 - {{ print "--tls-cipher-suites=" . | quote }}
 {{- end }}
-{{- with $v.tls.curvePreferences }}
+{{- with $tls.curvePreferences }}
 - {{ print "--tls-curve-preferences=" . | quote }}
 {{- end }}
 {{- if include "metallb.metricsSecret" . }}

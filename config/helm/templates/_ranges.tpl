@@ -87,8 +87,8 @@ An IP is a string of 32 or 128 binary digits, so IPs of one family compare as st
 {{- end }}
 
 {{- /*
-Fails if a range or gateway of the pool .name with .spec is invalid, or if a range overlaps one of .taken.ranges, to which the
-pool's ranges are added. If a new range overlaps another pool in the cluster, sets .taken.move to the error instead. Prints nothing.
+Fails if a range or gateway of the pool .name with .spec is invalid, and adds the pool's ranges to .sorted.
+.stored has the addresses of the pool in the cluster. Prints nothing.
 */ -}}
 {{- define "metallb.checkRanges" -}}
 {{- if not .spec.addresses }}
@@ -96,20 +96,10 @@ pool's ranges are added. If a new range overlaps another pool in the cluster, se
 {{- end }}
 {{- $ranges := list }}{{ $avoided := list }}
 {{- range $i, $text := .spec.addresses }}
-{{- $range := dict "text" $text "pool" $.name }}
+{{- $range := dict "text" $text "pool" $.name "index" $i "stored" (has $text $.stored) }}
 {{- include "metallb.parseRange" $range }}
-{{- range ternary list $.taken.ranges (hasKey $range "error") }}
-{{- if and (eq (len .first) (len $range.first)) (le .first $range.last) (ge .last $range.first) }}
-{{- $error := printf "overlaps %q of IPAddressPool %s" .text .pool }}
-{{- if not .live }}{{ $_ := set $range "error" $error }}
-{{- else if and (ne .pool $.name) (not (has $text $.stored)) }}
-{{- $advice := "in the cluster; to move addresses to another pool, follow the steps in docs/how-to/pools.md" }}
-{{- $_ := set $.taken "move" (get $.taken "move" | default (printf "IPAddressPool %s: spec.addresses[%d]: %q %s %s" $.name $i $text $error $advice)) }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- with $range.error }}{{ fail (printf "IPAddressPool %s: spec.addresses[%d]: %q %s" $.name $i $text .) }}{{ end }}
-{{- $_ := set $.taken "ranges" (append $.taken.ranges $range) }}
+{{- with $range.error }}{{ fail (printf "IPAddressPool %s: spec.addresses[%d]: %+q %s" $.name $i $text .) }}{{ end }}
+{{- include "metallb.addRange" (dict "sorted" $.sorted "range" $range) }}
 {{- $ranges = append $ranges $range }}
 {{- end }}
 {{- range $i, $text := .spec.avoidAddresses }}
@@ -117,23 +107,53 @@ pool's ranges are added. If a new range overlaps another pool in the cluster, se
 {{- with include "metallb.ipBits" $text }}{{ $range = dict "first" . "last" . }}
 {{- else }}{{ include "metallb.parseRange" $range }}
 {{- end }}
-{{- with $range.error }}{{ fail (printf "IPAddressPool %s: spec.avoidAddresses[%d]: %q %s" $.name $i $text .) }}{{ end }}
+{{- with $range.error }}{{ fail (printf "IPAddressPool %s: spec.avoidAddresses[%d]: %+q %s" $.name $i $text .) }}{{ end }}
 {{- $avoided = append $avoided $range }}
 {{- end }}
 {{- range $i, $text := .spec.returnGateways }}
 {{- with include "metallb.gatewayError" (dict "ip" (include "metallb.ipBits" $text) "ranges" $ranges "avoided" $avoided) }}
-{{- fail (printf "IPAddressPool %s: spec.returnGateways[%d]: %q %s" $.name $i $text .) }}
+{{- fail (printf "IPAddressPool %s: spec.returnGateways[%d]: %+q %s" $.name $i $text .) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* Adds the ranges of the cluster's pools to .taken.ranges. Prints nothing. */ -}}
+{{- /* Adds the parsed .range to the dictionary .sorted, which `range` visits by IP family and first IP. Prints nothing. */ -}}
+{{- define "metallb.addRange" -}}
+{{- $_ := set .range "order" (len .sorted) }}
+{{- $_ := set .sorted (printf "%d %s %09d" (len .range.first) .range.first .range.order) .range }}
+{{- end }}
+
+{{- /* Adds the ranges of the cluster's pools to .sorted. Prints nothing. */ -}}
 {{- define "metallb.addLiveRanges" -}}
 {{- range $name, $pool := include "metallb.liveObjects" (dict "root" .root "key" "ipAddressPools") | fromJson }}
 {{- range $pool.spec.addresses }}
 {{- $range := dict "text" . "pool" $name "live" true }}
 {{- include "metallb.parseRange" $range }}
-{{- if not $range.error }}{{ $_ := set $.taken "ranges" (append $.taken.ranges $range) }}{{ end }}
+{{- if not $range.error }}{{ include "metallb.addRange" (dict "sorted" $.sorted "range" $range) }}{{ end }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- /*
+Takes the dictionary of metallb.addRange, to which the cluster's ranges were added first. Fails if two ranges of the values
+overlap. Prints a line with an error for each new range that overlaps another pool in the cluster.
+*/ -}}
+{{- define "metallb.checkOverlaps" -}}
+{{- $open := list }}
+{{- range $range := . }}
+{{- $overlapping := list }}
+{{- range $open }}
+{{- if and (eq (len .first) (len $range.first)) (ge .last $range.first) }}
+{{- $overlapping = append $overlapping . }}
+{{- $earlier := lt .order $range.order | ternary . $range }}
+{{- $later := lt .order $range.order | ternary $range . }}
+{{- $error := printf "IPAddressPool %s: spec.addresses[%d]: %+q overlaps %+q of IPAddressPool %s" $later.pool $later.index $later.text $earlier.text $earlier.pool }}
+{{- if not $earlier.live }}{{ fail $error }}
+{{- else if not (or $later.live $later.stored (eq $earlier.pool $later.pool)) }}
+{{- println $error "in the cluster; to move addresses to another pool, follow the steps in docs/how-to/pools.md" }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $open = append $overlapping $range }}
 {{- end }}
 {{- end }}

@@ -19,9 +19,6 @@ heartbeatTimeout: heartbeat-timeout
 {{- $value := index $s.settings $key }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (toString $value) }}{{ end }}
 {{- end }}
-{{- if eq (int (index $flags "heartbeat-port")) $gossip }}
-{{- fail (printf "speaker.settings.heartbeatPort and speaker.memberlist.mlBindPort are both %d; use different ports" $gossip) }}
-{{- end }}
 {{- toYaml $flags }}
 {{- end }}
 

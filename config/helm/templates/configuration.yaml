@@ -6,27 +6,25 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- $kinds := include "metallb.kinds" . | fromYaml }}
 {{- $configuration := include "metallb.configuration" . | fromJson }}
 {{- $revision := toJson $configuration | sha256sum | trunc 10 }}
-{{- $taken := dict "ranges" list }}
+{{- $sorted := dict }}
 {{- if $configuration.ipAddressPools }}
-{{- include "metallb.addLiveRanges" (dict "root" . "taken" $taken) }}
+{{- include "metallb.addLiveRanges" (dict "root" . "sorted" $sorted) }}
 {{- end }}
 {{- $count := 0 }}
 {{- range $configuration }}{{ $count = add $count (len .) }}{{ end }}
-{{- $pools := list }}
-{{- range $name, $entry := $configuration.ipAddressPools }}
-{{- range $entry.addresses | default list | toStrings }}{{ $pools = append $pools (print $name "=" (nospace .)) }}{{ end }}
-{{- end }}
-{{- $unprotected := list }}
+{{- $versions := dict }}{{ $stored := dict }}
 {{- range $key, $entries := $configuration }}
 {{- $kind := get $kinds $key }}
 {{- $version := include "metallb.crdVersion" (dict "root" $ "key" $key) | fromJson }}
 {{- $live := include "metallb.liveObjects" (dict "root" $ "key" $key) | fromJson }}
+{{- $_ := set $versions $key $version.name }}{{ $_ := set $stored $key $live }}
 {{- range $name, $entry := $entries }}
 {{- $spec := omit $entry "labels" "annotations" }}
 {{- $schema := $version.schema.openAPIV3Schema.properties.spec }}
 {{- include "metallb.checkFields" (dict "value" $spec "schema" $schema "path" (printf "%s %s: spec" $kind $name)) }}
+{{- $_ := set $entries $name (set (pick $entry "labels" "annotations") "spec" $spec) }}
 {{- if eq $kind "IPAddressPool" }}
-{{- include "metallb.checkRanges" (dict "name" $name "spec" $spec "taken" $taken "stored" (dig $name "spec" "addresses" list $live)) }}
+{{- include "metallb.checkRanges" (dict "name" $name "spec" $spec "sorted" $sorted "stored" (dig $name "spec" "addresses" list $live)) }}
 {{- with $spec.serviceAllocation }}
 {{- $path := printf "IPAddressPool %s: spec.serviceAllocation." $name }}
 {{- include "metallb.checkUnique" (dict "path" (print $path "namespaces") "items" .namespaces) }}
@@ -34,6 +32,15 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- include "metallb.checkSelectors" (dict "path" (print $path "serviceSelectors") "selectors" .serviceSelectors) }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- end }}
+{{- $moves := include "metallb.checkOverlaps" $sorted }}
+{{- $ranges := include "metallb.revisionRanges" $sorted | fromJson }}
+{{- $unprotected := list }}
+{{- range $key, $entries := $configuration }}
+{{- $kind := get $kinds $key }}
+{{- $live := get $stored $key }}
+{{- range $name, $entry := $entries }}
 {{- $labels := include "metallb.selector" $ | fromYaml }}
 {{- include "metallb.overrideStrings" (dict "in" $labels "by" $entry.labels) }}
 {{- /* By default, Argo CD would delete a renamed advertisement before it creates the new one. */}}
@@ -41,7 +48,7 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- include "metallb.overrideStrings" (dict "in" $annotations "by" $entry.annotations) }}
 {{- $_ := set $labels "metallb.io/revision" $revision }}
 {{- $_ := set $annotations "metallb.io/revision-count" (toString $count) }}
-{{- $_ := set $annotations "metallb.io/revision-pools" (join " " $pools) }}
+{{- $_ := set $annotations "metallb.io/revision-pools" (include "metallb.revisionPools" (dict "ranges" $ranges "kind" $kind "name" $name "spec" $entry.spec)) }}
 {{- $_ := set $annotations "metallb.io/rendered-as" $name }}
 {{- /*
 A rollback deletes the objects that the previous revision lacks, unless the live object has a resource policy. An uninstall, which
@@ -51,12 +58,12 @@ Helm's own annotations do not show that Helm created an object: users add them t
 {{- with get $live $name }}
 {{- if eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" }}
 {{- $_ := set $annotations "helm.sh/resource-policy" "keep" }}
-{{- else if not (and (include "metallb.isOwned" (dict "root" $ "live" .)) (eq (dig "metadata" "annotations" "metallb.io/rendered-as" "" .) $name)) }}
+{{- else if not (and (include "metallb.isOwned" (dict "root" $ "live" .)) (include "metallb.isRendered" .)) }}
 {{- $unprotected = append $unprotected (printf "%s.metallb.io/%s" (lower $key) $name) }}
 {{- end }}
 {{- end }}
 {{- $metadata := dict "name" $name "namespace" $.Release.Namespace "labels" $labels "annotations" $annotations }}
-{{- $object := dict "apiVersion" (print "metallb.io/" $version.name) "kind" $kind "metadata" $metadata "spec" $spec }}
+{{- $object := dict "apiVersion" (print "metallb.io/" (get $versions $key)) "kind" $kind "metadata" $metadata "spec" $entry.spec }}
 {{- /*
 Helm writes these objects in the alphabetical order of their kinds, and stops if it cannot create one. As a List, an existing
 advertisement changes last: after the objects that it refers to, and after the advertisements that take over its pools.
@@ -73,4 +80,4 @@ advertisement changes last: after the objects that it refers to, and after the a
 {{- fail (printf "The values name resources that this release did not create, and a rollback would delete them. First: kubectl -n %s annotate %s helm.sh/resource-policy=keep" $.Release.Namespace (join " " .)) }}
 {{- end }}
 {{- /* This error comes last, because its fix interrupts traffic until the next attempt succeeds. */}}
-{{- with get $taken "move" }}{{ fail . }}{{ end }}
+{{- with $moves }}{{ fail (splitList "\n" . | first) }}{{ end }}

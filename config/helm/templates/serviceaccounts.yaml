@@ -10,7 +10,7 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "metallb.labels" $ | nindent 4 }}
   {{- with $account.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "metallb.strings" . | nindent 4 }}
   {{- end }}
 {{- with $.Values.imagePullSecrets }}
 imagePullSecrets: {{- toYaml . | nindent 2 }}

@@ -1,6 +1,7 @@
 {{- include "metallb.defaults" . }}
 {{- $s := .Values.speaker }}
 {{- if $s.enabled }}
+{{- include "metallb.checkSpeaker" . }}
 {{- $name := print (include "metallb.fullname" .) "-speaker" }}
 {{- $excluded := include "metallb.excludedInterfaces" . }}
 {{- /* Speakers read the excluded interfaces only at startup, so a change must replace the pods. */}}
@@ -65,7 +66,7 @@ spec:
             {{- range $flag, $value := $settings }}
             - {{ print "--" $flag "=" $value | quote }}
             {{- end }}
-            {{- with int $s.gratuitousARPInterval }}
+            {{- with int (include "metallb.string" $s.gratuitousARPInterval) }}
             - --gratuitous-arp-interval={{ . }}
             {{- end }}
             {{- if .Values.dataPlane.enabled }}

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A Helm upgrade that omits the release's pools, advertisements or peers takes no VIP down."""
+
+import json
+import re
+
+import pytest
+
+from tests.cluster import Cluster
+from tests.e2e.install.bare import bare_fixture, preassigned_ips, service  # noqa: F401
+from tests.e2e.install.chart_lab import cluster_fixture, shell  # noqa: F401
+from tests.e2e.install.helm_release import Release, bgp, layer2, serve_four, undisturbed
+from tests.e2e.lab import SYSTEM
+from tests.helm import chart
+from tests.helm.inputs import tenants
+from tests.kubeadm import docs
+
+pytestmark = [pytest.mark.full, chart.requires_helm()]
+
+QUIET = {"controller": {"webhookMode": "disabled"}}
+LAN = layer2(lan=["192.0.2.8", "192.0.2.15"])
+STAY = "The existing IPAddressPools stay in use"
+
+
+def advice(error, program):
+    return re.search(rf"^  ({program} .*)", error, re.MULTILINE)[1]
+
+
+@chart.both_helms
+def test_set_after_getting_started(cluster, helm):
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
+
+    def command(line):
+        return helm + line.removeprefix("helm")
+
+    (install,) = docs.commands("getting-started", "Install with Helm")
+    shell(cluster, command(install.replace("192.168.1.240-192.168.1.242", f"{ips[0]}-{ips[-1]}")))
+    serve_four(cluster, ips)
+    cluster.wait_for(lambda: cluster.get("IPAddressPool", "local", SYSTEM).get("status", {}).get("assignedIPv4"), 30, "the pool's status")
+    change, objects, history = "--set controller.logLevel=debug", release.objects(), release.run("history metallb")
+    forgetful = f'{helm} upgrade metallb "$CHART" -n {SYSTEM} {change} {release.atomic} 2>&1'
+    with undisturbed(cluster, ips):
+        error = shell(cluster, f"! {forgetful}")
+        assert "no ipAddressPools, l2Advertisements" in error and release.run("history metallb") == history
+        shell(cluster, f"{command(advice(error, 'helm'))} {change} --wait")
+        assert release.objects() == objects and "logLevel: debug" in release.run("get values metallb")
+    shell(cluster, advice(error, "kubectl"))
+    assert STAY not in shell(cluster, forgetful) and not release.objects()
+
+
+@pytest.fixture(name="control_plane", scope="module")
+def control_plane_fixture():
+    with Cluster(nodes=0, images={}, faults=False) as cluster:
+        yield cluster
+
+
+@pytest.fixture(name="release")
+def release_fixture(control_plane, helm):
+    """A release without running pods. The tests write the status that the operator would."""
+    release = Release(control_plane, helm)
+    yield release
+    release.run("uninstall metallb")
+    control_plane.kubectl("-n", SYSTEM, "delete", "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers.metallb.io", "--all")
+    control_plane.kubectl("delete", "service", "web", "--ignore-not-found")
+
+
+def report(release, pool="lan", ipv4=0, ipv6=0):
+    status = {"assignedIPv4": ipv4, "assignedIPv6": ipv6, "availableIPv4": 1, "availableIPv6": 1}
+    release.cluster.api.patch("IPAddressPool", pool, {"status": status}, SYSTEM, "status")
+
+
+def without(values, *keys):
+    return {key: value for key, value in values.items() if key not in keys}
+
+
+@chart.both_helms
+def test_each_omission(release):
+    values = QUIET | LAN | bgp("a", "65535:1")
+    release.apply(values)
+    report(release, ipv6=1)
+    history = release.run("history metallb")
+    for keys in ["ipAddressPools"], ["l2Advertisements", "bgpAdvertisements"], ["bgpPeers"]:
+        assert f"have no {', '.join(keys)}, so" in release.error_of(without(values, *keys))
+    assert "have no bgpPeers" in release.error_of(values | {"bgpPeers": {"tor": None}})
+    assert release.run("history metallb") == history
+
+    release.apply(without(values, "l2Advertisements") | {"bgpPeers": {"renamed": values["bgpPeers"]["tor"]}})
+    assert "bgppeer/renamed" in release.objects() and "l2advertisement/lan" not in release.objects()
+    report(release)
+    assert STAY not in release.apply(QUIET) and not release.objects()
+
+
+@chart.both_helms
+def test_resources_that_helm_does_not_delete(release):
+    cluster = release.cluster
+    release.apply(QUIET)
+    release.apply(QUIET | LAN)
+    report(release, ipv4=1)
+    original = cluster.get("L2Advertisement", "lan", SYSTEM)
+    meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
+    cluster.api.create(original | {"metadata": meta | {"name": "copy"}})
+    cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool/lan", "helm.sh/resource-policy=keep")
+    assert advice(release.error_of(QUIET), "kubectl").endswith(" delete l2advertisements.metallb.io/lan")
+    release.run("rollback metallb 1")
+    assert STAY in release.apply(QUIET)
+    assert release.objects() == ["ipaddresspool/lan", "l2advertisement/copy"]
+
+
+@chart.both_helms
+def test_pool_without_a_status(release):
+    """The operator is stopped while addresses move to a new pool."""
+    release.apply(QUIET | LAN)
+    service(release.cluster, "web", "192.0.2.8")
+    release.cluster.kubectl("annotate", "service", "web", "metallb.io/ip-allocated-from-pool=old")
+    assert "have no ipAddressPools" in release.error_of(QUIET)
+    release.cluster.kubectl("delete", "service", "web")
+    release.apply(QUIET)
+
+
+@chart.both_helms
+def test_thousand_pools(release, tmp_path):
+    (tmp_path / "pools.json").write_text(json.dumps(tenants(1000) | {"l2Advertisements": {"all": {}}}))
+    release.apply(QUIET, f"--values {tmp_path / 'pools.json'}")
+    assert len(release.cluster.api.list("IPAddressPool", SYSTEM)) == 1000
