@@ -22,7 +22,7 @@ PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 KUBESPRAY_SETTING = "metallb_enabled: false"  # looks like a metric
 HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "revision", "rollback-on-failure", "server-side", "set",
-              "skip-crds", "take-ownership", "timeout", "values", "wait"}
+              "reset-then-reuse-values", "reuse-values", "skip-crds", "take-ownership", "timeout", "values", "wait"}
 DOCKER_FLAGS = {"entrypoint", "rm", "user"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Service, Node, HelmRelease and kuberc fields that the pages mention.
