@@ -92,16 +92,16 @@ def test_lifecycle(cluster, helm):
         assert release.objects() == installed
 
         history = release.run("history metallb")
-        for values in layer2(renamed=ips), layer2(lan=ips[:2], upper=ips[2:]):
+        for values in first | layer2(renamed=ips), first | layer2(lan=ips[:2], upper=ips[2:]):
             assert f"of IPAddressPool lan {MOVE}" in release.error_of(values)
-        two_mistakes = layer2(renamed=ips)
+        two_mistakes = first | layer2(renamed=ips)
         two_mistakes["l2Advertisements"]["renamed"]["interface"] = ["eth0"]
         assert MOVE not in release.error_of(two_mistakes)
         # A pool that started as a copy has Helm's metadata, but Helm will not delete it.
         original = cluster.get("IPAddressPool", "lan", SYSTEM)
         meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
         cluster.api.create(original | {"metadata": meta | {"name": "copy"}, "spec": {"addresses": ["192.0.2.8/32"]}})
-        broken = layer2(lan=ips)
+        broken = first | layer2(lan=ips)
         broken["ipAddressPools"]["lan"]["addresses"].append("192.0.2.8/30")
         assert 'overlaps "192.0.2.8/32" of IPAddressPool copy' in release.error_of(broken)
         cluster.api.delete("IPAddressPool", "copy", SYSTEM)
