@@ -86,6 +86,15 @@ struct announce_view;
 struct announce_view *announce_view_new(const struct announce_options *opt,
 					const struct announce_inputs *inputs);
 struct announce_view *announce_view_free(struct announce_view *view); /* returns NULL */
+/*
+ * Returns the view of the speaker on node `name`, which has the Node `node` (NULL if unknown) and
+ * these default gateways. The result is allocated in `a`, and borrows `view` and `name`.
+ */
+const struct announce_view *announce_view_from(const struct announce_view *view, const char *name,
+					       const struct node *node, const struct ip *gateways,
+					       size_t n_gateways, struct arena *a);
+/* Like announce_view_from(), for the same node in a cluster without other speakers. */
+const struct announce_view *announce_view_alone(const struct announce_view *view, struct arena *a);
 /* Reports whether two views produce the same decisions. */
 bool announce_view_equal(const struct announce_view *a, const struct announce_view *b);
 /* Reports whether two views have the same candidate nodes. */
@@ -276,6 +285,20 @@ struct announce_decision {
  */
 void announce_decide(const struct announce_view *view, const struct announce_service *in,
 		     struct arena *a, struct announce_decision *out);
+
+/* The part of a decision that is the same on every node, and whose cost grows with the nodes. */
+struct announce_election {
+	struct announce_service in;
+	struct announce_decision common;         /* without `l2` and `bgp` */
+	const struct announce_ranking *rankings; /* private */
+};
+
+/* The first step of announce_decide(). The result borrows the Service and its EndpointSlices. */
+void announce_elect(const struct announce_view *view, const struct announce_service *in,
+		    struct arena *a, struct announce_election *out);
+/* The second step. `view` is that of the election, or comes from it by announce_view_from(). */
+void announce_decide_elected(const struct announce_view *view, const struct announce_election *e,
+			     struct arena *a, struct announce_decision *out);
 
 /*
  * Merges `other`, another Service's decision for the same shared VIP, into `ip`. A shared VIP has

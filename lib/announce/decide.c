@@ -149,6 +149,27 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	return view;
 }
 
+const struct announce_view *announce_view_from(const struct announce_view *view, const char *name,
+					       const struct node *node, const struct ip *gateways,
+					       size_t n_gateways, struct arena *a)
+{
+	struct announce_view *out = arena_memdup(a, view, sizeof(*view));
+
+	out->opt.node = name;
+	out->node_reason = node_ineligible_reason(view, node);
+	reserved_set_gateways(out, gateways, n_gateways, a);
+	return out;
+}
+
+const struct announce_view *announce_view_alone(const struct announce_view *view, struct arena *a)
+{
+	struct announce_view *out = arena_memdup(a, view, sizeof(*view));
+
+	out->eligible =
+		(struct strs){&out->opt.node, strs_bsearch(&view->eligible, view->opt.node)};
+	return out;
+}
+
 struct announce_view *announce_view_free(struct announce_view *view)
 {
 	if (view)
@@ -240,19 +261,36 @@ static enum announce_reason check_service(const struct announce_view *view,
 	return pools_find(view, svc, a, d) ? ANNOUNCE_YES : ANNOUNCE_IP_NOT_ALLOWED;
 }
 
-void announce_decide(const struct announce_view *view, const struct announce_service *in,
-		     struct arena *a, struct announce_decision *out)
+void announce_elect(const struct announce_view *view, const struct announce_service *in,
+		    struct arena *a, struct announce_election *out)
 {
-	*out = (struct announce_decision){0};
-	out->gate = check_service(view, in->svc, a, out);
-	if (out->n_ips > 0)
-		out->counts = announce_count(view, in, a);
+	*out = (struct announce_election){.in = *in};
+	out->common.gate = check_service(view, in->svc, a, &out->common);
+	if (out->common.n_ips > 0)
+		out->common.counts = announce_count(view, in, a);
+	if (out->common.gate == ANNOUNCE_YES)
+		l2_elect(view, out, a);
+}
+
+void announce_decide_elected(const struct announce_view *view, const struct announce_election *e,
+			     struct arena *a, struct announce_decision *out)
+{
+	*out = e->common;
 	if (out->gate != ANNOUNCE_YES) {
 		out->l2.reason = out->bgp.reason = out->gate;
 		return;
 	}
-	l2_decide(view, in, a, out);
-	bgp_decide(view, in, a, out);
+	l2_decide(view, e, a, out);
+	bgp_decide(view, &e->in, a, out);
+}
+
+void announce_decide(const struct announce_view *view, const struct announce_service *in,
+		     struct arena *a, struct announce_decision *out)
+{
+	struct announce_election e;
+
+	announce_elect(view, in, a, &e);
+	announce_decide_elected(view, &e, a, out);
 }
 
 enum announce_reason announce_reason_of(const struct announce_decision *d,

@@ -56,10 +56,17 @@ void reserved_collect(struct announce_view *view, const struct announce_inputs *
 		if (i == 0 || node_ip_cmp(&list.items[i - 1], &list.items[i]) != 0)
 			view->node_ips[view->n_node_ips++] = list.items[i];
 	free(list.items);
-	view->gateways = arena_calloc(view->arena, in->n_gateways, sizeof(*in->gateways));
-	for (size_t i = 0; i < in->n_gateways; i++)
-		if (may_be_vip(view, &in->gateways[i]))
-			view->gateways[view->n_gateways++] = in->gateways[i];
+	reserved_set_gateways(view, in->gateways, in->n_gateways, view->arena);
+}
+
+void reserved_set_gateways(struct announce_view *view, const struct ip *gateways, size_t n,
+			   struct arena *a)
+{
+	view->gateways = arena_calloc(a, n, sizeof(*gateways));
+	view->n_gateways = 0;
+	for (size_t i = 0; view->cfg && i < n; i++)
+		if (may_be_vip(view, &gateways[i]))
+			view->gateways[view->n_gateways++] = gateways[i];
 }
 
 bool reserved_equal(const struct announce_view *a, const struct announce_view *b)
@@ -80,13 +87,18 @@ static int key_ip_cmp(const void *ip, const void *entry)
 	return ip_cmp(ip, &((const struct node_ip *)entry)->ip);
 }
 
+bool reserved_is_node_ip(const struct announce_view *view, const struct ip *ip)
+{
+	return view->n_node_ips > 0 &&
+	       bsearch(ip, view->node_ips, view->n_node_ips, sizeof(struct node_ip), key_ip_cmp);
+}
+
 bool reserved_for_other_node(const struct announce_view *view, const struct ip *ip,
 			     const char *node)
 {
 	struct node_ip key = {*ip, node};
 
-	return view->n_node_ips > 0 &&
-	       bsearch(ip, view->node_ips, view->n_node_ips, sizeof(key), key_ip_cmp) &&
+	return reserved_is_node_ip(view, ip) &&
 	       !bsearch(&key, view->node_ips, view->n_node_ips, sizeof(key), node_ip_cmp);
 }
 

@@ -37,8 +37,12 @@ struct announce_view {
 
 /* Fills in the node IPs and gateways of a view that has its arena and configuration. */
 void reserved_collect(struct announce_view *view, const struct announce_inputs *inputs);
+/* Replaces the view's gateways, allocating in `a`. */
+void reserved_set_gateways(struct announce_view *view, const struct ip *gateways, size_t n,
+			   struct arena *a);
 /* Reports whether two views have the same node IPs and gateways. */
 bool reserved_equal(const struct announce_view *a, const struct announce_view *b);
+bool reserved_is_node_ip(const struct announce_view *view, const struct ip *ip);
 /* Reports whether `ip` is an IP of one or more nodes, of which `node` is none. */
 bool reserved_for_other_node(const struct announce_view *view, const struct ip *ip,
 			     const char *node);
@@ -54,11 +58,10 @@ static inline uint32_t host_ready_pods(const struct announce_host *host, const s
 	return ip->family == IP_V6 ? host->n_ready_v6 : host->n_ready_v4;
 }
 
-/*
- * Decides the Service's layer 2 announcements: fills in d->l2 from d->ips, d->pools and d->counts,
- * allocating in `a`.
- */
-void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
+/* Ranks the candidates for each VIP of e->common, allocating in `a`. */
+void l2_elect(const struct announce_view *view, struct announce_election *e, struct arena *a);
+/* Decides the Service's layer 2 announcements on this node: fills in d->l2, allocating in `a`. */
+void l2_decide(const struct announce_view *view, const struct announce_election *e, struct arena *a,
 	       struct announce_decision *d);
 /*
  * Computes the Service's BGP routes: fills in d->bgp from d->ips, d->pools and d->counts,
