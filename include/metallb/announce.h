@@ -93,8 +93,6 @@ struct announce_view *announce_view_free(struct announce_view *view); /* returns
 const struct announce_view *announce_view_from(const struct announce_view *view, const char *name,
 					       const struct node *node, const struct ip *gateways,
 					       size_t n_gateways, struct arena *a);
-/* Like announce_view_from(), for the same node in a cluster without other speakers. */
-const struct announce_view *announce_view_alone(const struct announce_view *view, struct arena *a);
 /* Reports whether two views produce the same decisions. */
 bool announce_view_equal(const struct announce_view *a, const struct announce_view *b);
 /* Reports whether two views have the same candidate nodes. */
@@ -293,8 +291,11 @@ struct announce_election {
 	const struct announce_ranking *rankings; /* private */
 };
 
-/* The first step of announce_decide(). The result borrows the Service and its EndpointSlices. */
-void announce_elect(const struct announce_view *view, const struct announce_service *in,
+/*
+ * The first step of announce_decide(). The result borrows the Service and its EndpointSlices.
+ * Unless `rank` is set, which costs a hash for each node, the candidates are sorted by name.
+ */
+void announce_elect(const struct announce_view *view, const struct announce_service *in, bool rank,
 		    struct arena *a, struct announce_election *out);
 /* The second step. `view` is that of the election, or comes from it by announce_view_from(). */
 void announce_decide_elected(const struct announce_view *view, const struct announce_election *e,

@@ -161,15 +161,6 @@ const struct announce_view *announce_view_from(const struct announce_view *view,
 	return out;
 }
 
-const struct announce_view *announce_view_alone(const struct announce_view *view, struct arena *a)
-{
-	struct announce_view *out = arena_memdup(a, view, sizeof(*view));
-
-	out->eligible =
-		(struct strs){&out->opt.node, strs_bsearch(&view->eligible, view->opt.node)};
-	return out;
-}
-
 struct announce_view *announce_view_free(struct announce_view *view)
 {
 	if (view)
@@ -261,7 +252,7 @@ static enum announce_reason check_service(const struct announce_view *view,
 	return pools_find(view, svc, a, d) ? ANNOUNCE_YES : ANNOUNCE_IP_NOT_ALLOWED;
 }
 
-void announce_elect(const struct announce_view *view, const struct announce_service *in,
+void announce_elect(const struct announce_view *view, const struct announce_service *in, bool rank,
 		    struct arena *a, struct announce_election *out)
 {
 	*out = (struct announce_election){.in = *in};
@@ -269,7 +260,7 @@ void announce_elect(const struct announce_view *view, const struct announce_serv
 	if (out->common.n_ips > 0)
 		out->common.counts = announce_count(view, in, a);
 	if (out->common.gate == ANNOUNCE_YES)
-		l2_elect(view, out, a);
+		l2_elect(view, out, rank, a);
 }
 
 void announce_decide_elected(const struct announce_view *view, const struct announce_election *e,
@@ -289,7 +280,7 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 {
 	struct announce_election e;
 
-	announce_elect(view, in, a, &e);
+	announce_elect(view, in, true, a, &e);
 	announce_decide_elected(view, &e, a, out);
 }
 

@@ -58,8 +58,9 @@ static inline uint32_t host_ready_pods(const struct announce_host *host, const s
 	return ip->family == IP_V6 ? host->n_ready_v6 : host->n_ready_v4;
 }
 
-/* Ranks the candidates for each VIP of e->common, allocating in `a`. */
-void l2_elect(const struct announce_view *view, struct announce_election *e, struct arena *a);
+/* Finds the candidates for each VIP of e->common, allocating in `a`. */
+void l2_elect(const struct announce_view *view, struct announce_election *e, bool rank,
+	      struct arena *a);
 /* Decides the Service's layer 2 announcements on this node: fills in d->l2, allocating in `a`. */
 void l2_decide(const struct announce_view *view, const struct announce_election *e, struct arena *a,
 	       struct announce_decision *d);

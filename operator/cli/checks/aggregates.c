@@ -53,7 +53,7 @@ static void add_advertised(const struct cluster *cl, const struct cluster_servic
 			const char *peer = status->peers.items[k];
 
 			if ((adv->peers.n == 0 || strs_contains(&adv->peers, peer)) &&
-			    cluster_peer_carries_ip(cl, peer, status->node, &prefix->ip))
+			    !cluster_route_blocker(cl, peer, status->node, &prefix->ip))
 				route_add(out, &(struct sent_route){*prefix, peer, status->node});
 		}
 	}

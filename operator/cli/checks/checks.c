@@ -57,9 +57,9 @@ static const struct check_spec {
 	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS),
 	 .uses = SETTINGS | READS(CONFIG_STATES), .during = NO_SPEAKERS | METALLB},
 	{"bgp-sessions", check_sessions, .needs = READS(PEERS) | READS(SESSIONS),
-	 .uses = CONFIG | HEALTH | READS(DAEMONSETS), .during = METALLB},
+	 .uses = CONFIG | HEALTH | READS(DAEMONSETS) | READS(FRR_PODS), .during = METALLB},
 	{"announced", check_announced, .needs = ANNOUNCEMENTS,
-	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS), .during = METALLB},
+	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS) | READS(FRR_PODS), .during = METALLB},
 	{"services", check_services, .needs = READS(SERVICES),
 	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS, .during = NO_SPEAKERS | METALLB},
 	{"kube-proxy", check_kube_proxy,
@@ -132,14 +132,6 @@ static void run_check(struct checker *ck, const struct check_spec *c)
 		c->run(ck);
 }
 
-static void mark_service(const struct checker *ck, struct cluster_service *service)
-{
-	enum severity worst = cluster_is_served(service) ? findings_worst(ck, service) : OK;
-
-	service->has_problem = worst == BAD;
-	service->has_warning = worst == WARN;
-}
-
 json_object *checks_run(struct cluster *cluster, const char *service)
 {
 	const struct facts *f = cluster->f;
@@ -164,8 +156,7 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			run_check(&ck, c);
-	for (size_t i = 0; i < cluster->n_services; i++)
-		mark_service(&ck, &cluster->services[i]);
+	findings_mark_services(&ck);
 	json_object *selected = findings_select(&ck, service);
 
 	free(ck.findings);

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
@@ -204,23 +205,48 @@ static enum severity severity_for(const struct finding *f, const char *key,
 	return a->outage && (!a->node || table_find(&scope->serving, a->node)) ? BAD : WARN;
 }
 
-enum severity findings_worst(const struct checker *ck, const struct cluster_service *service)
+static enum severity worst_of(struct multimap_list findings, const char *key,
+			      const struct scope *scope)
 {
-	_cleanup_(scope_fini) struct scope scope = {0};
 	enum severity worst = OK;
 
-	scope_init(&scope, ck->cluster, service);
-	for (size_t i = 0; i < ck->n_findings; i++) {
-		const struct finding *f = &ck->findings[i];
+	for (size_t i = 0; i < findings.n; i++) {
+		enum severity severity = severity_for(findings.items[i], key, scope);
 
-		if (f->severity > WARN)
-			continue;
-		enum severity severity = severity_for(f, service->key, &scope);
-
-		if (severity < worst)
-			worst = severity;
+		worst = MIN(worst, severity);
 	}
 	return worst;
+}
+
+void findings_mark_services(const struct checker *ck)
+{
+	/* A finding that names only a Service concerns no other. The rest are under "". */
+	_cleanup_(multimap_fini) struct multimap by_service = {0};
+
+	for (size_t i = 0; i < ck->n_findings; i++) {
+		const struct finding_subject *a = &ck->findings[i].about;
+
+		if (ck->findings[i].severity <= WARN)
+			multimap_add(&by_service,
+				     a->service && !a->pool && !a->peer && !a->node ? a->service
+										    : "",
+				     &ck->findings[i]);
+	}
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		struct cluster_service *service = &ck->cluster->services[i];
+		_cleanup_(scope_fini) struct scope scope = {0};
+
+		if (!cluster_is_served(service))
+			continue;
+		scope_init(&scope, ck->cluster, service);
+		enum severity own =
+			worst_of(multimap_find(&by_service, service->key), service->key, &scope);
+		enum severity general =
+			worst_of(multimap_find(&by_service, ""), service->key, &scope);
+
+		service->has_problem = MIN(own, general) == BAD;
+		service->has_warning = MIN(own, general) == WARN;
+	}
 }
 
 /* ---- merging ---- */

@@ -80,8 +80,8 @@ void check_drop_repeated(struct checker *ck, const char *earlier);
 /* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
 json_object *check_require(struct checker *ck, enum fact fact);
 
-/* Returns BAD or WARN if a finding has that severity for the Service, and otherwise OK. */
-enum severity findings_worst(const struct checker *ck, const struct cluster_service *service);
+/* Sets has_problem and has_warning of the Services that are served. */
+void findings_mark_services(const struct checker *ck);
 /* Filters and merges the findings; see checks_run(). */
 json_object *findings_select(const struct checker *ck, const char *service);
 

@@ -74,7 +74,7 @@ static void report_invalid(struct checker *ck, const char *kind, const char *nam
 		     reason);
 }
 
-/* Call this before plan_build(), while the documents' findings are only their decoding errors. */
+/* Call this before plan_predict(), while the documents' findings are only their decoding errors. */
 static void check_objects(struct checker *ck, const struct cluster *after)
 {
 	json_for_each (after->docs.findings, f)
@@ -155,15 +155,12 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 			     name);
 }
 
-static bool same_ips(const struct strs *current, json_object *planned)
+static bool same_ips(const struct strs *current, const struct strs *planned)
 {
-	size_t matches = 0;
-
 	for (size_t i = 0; i < current->n; i++)
-		json_for_each (planned, item)
-			if (strcmp(current->items[i], json_object_get_string(item)) == 0)
-				matches++;
-	return matches == current->n && matches == json_count(planned);
+		if (!strs_contains(planned, current->items[i]))
+			return false;
+	return current->n == planned->n;
 }
 
 /*
@@ -175,13 +172,13 @@ static void check_local_sharing(struct checker *ck, const struct service *svc, c
 {
 	if (!service_is_local(svc) || svc->ingress.n == 0)
 		return;
-	for (size_t i = 0; i < ck->cluster->n_services; i++) {
-		const struct service *other = ck->cluster->services[i].svc;
-		const struct meta *meta = &other->obj.meta;
+	struct multimap_list sharers = cluster_sharers(ck->cluster, svc->ingress.items[0]);
 
-		if (other == svc || other->ingress.n == 0 ||
-		    strcmp(other->ingress.items[0], svc->ingress.items[0]) != 0 ||
-		    strcmp(meta->namespace, svc->obj.meta.namespace) == 0)
+	for (size_t i = 0; i < sharers.n; i++) {
+		const struct meta *meta =
+			&((const struct cluster_service *)sharers.items[i])->svc->obj.meta;
+
+		if (strcmp(meta->namespace, svc->obj.meta.namespace) == 0)
 			continue;
 		check_report(
 			ck, WARN, "use externalTrafficPolicy: Cluster, or one namespace",
@@ -200,15 +197,15 @@ static bool relies_on_sharer(const struct cluster_service *service)
 	return service->state == SERVICE_STATE_ANNOUNCED;
 }
 
-static void check_service(const struct migration *m, json_object *planned)
+static void check_service(const struct migration *m, const struct prediction *planned)
 {
-	_cleanup_free_ char *key =
-		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
-	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
-	_cleanup_free_ char *unannounced = json_join(kube_json_get(planned, "unannounced"));
+	const char *key = planned->service->key;
+	_cleanup_free_ char *ips = words_join(planned->addresses.items, planned->addresses.n);
+	_cleanup_free_ char *unannounced =
+		words_join(planned->unannounced.items, planned->unannounced.n);
 	const struct cluster_service *now = table_find(&m->ck->cluster->by_key, key);
 	const struct strs *current = &now->svc->ingress;
-	bool same = same_ips(current, kube_json_get(planned, "addresses"));
+	bool same = same_ips(current, &planned->addresses);
 
 	if (!m->speakers_only)
 		check_local_sharing(m->ck, now->svc, key);
@@ -219,14 +216,15 @@ static void check_service(const struct migration *m, json_object *planned)
 			     current->items[0], ips);
 	else if (!same)
 		check_report(m->ck, BAD, NULL, "Service %s would lose %s: %s", key,
-			     current->items[0], kube_json_str(planned, "reason"));
+			     current->items[0], planned->reason ?: "");
 	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT && !relies_on_sharer(now))
 		/*
 		 * Older MetalLB versions write no status objects, so we cannot tell whether the IP
 		 * is announced now. In that case, only warn.
 		 */
 		check_report(m->ck,
-			     now->state == SERVICE_STATE_ANNOUNCED && !plan_is_partial(planned)
+			     now->state == SERVICE_STATE_ANNOUNCED &&
+					     !prediction_is_partial(planned)
 				     ? BAD
 				     : WARN,
 			     NULL, "Service %s: %s would not be announced", key, unannounced);
@@ -236,21 +234,23 @@ static void check_service(const struct migration *m, json_object *planned)
 		      now->svc->obj.meta.namespace, now->svc->obj.meta.name, m->ck->f->ns);
 }
 
-/* Like plan_build(), but each Service keeps the IPs that MetalLB's controller has given it. */
-static json_object *predict_announcements(struct cluster *after)
+static void check_predictions(const struct migration *m, struct cluster *after)
 {
-	json_object *list = json_new("[]");
-
 	/* Without pools, MetalLB still reads a ConfigMap, and our speaker cannot replace it. */
-	for (size_t i = 0; after->lists.objs.n_pools > 0 && i < after->n_services; i++) {
-		const struct service *svc = after->services[i].svc;
+	if (m->speakers_only && after->lists.objs.n_pools == 0)
+		return;
+	struct prediction *allocated = m->speakers_only ? NULL : plan_predict(after, m->ck->f->now);
 
-		plan_announce(after, &after->services[i],
-			      json_append(list, "{'namespace':%s, 'name':%s, 'addresses':%p}",
-					  svc->obj.meta.namespace, svc->obj.meta.name,
-					  json_strings(&svc->ingress)));
+	for (size_t i = 0; i < after->n_services; i++) {
+		/* With only new speakers, each Service keeps the IPs from MetalLB's controller. */
+		struct prediction p = {&after->services[i], after->services[i].svc->ingress};
+
+		if (allocated)
+			p = allocated[i];
+		prediction_announce(&p, after, PREDICT_BRIEFLY);
+		check_service(m, &p);
+		prediction_fini(&p);
 	}
-	return json_new("{'services':%p}", list);
 }
 
 static void compare(struct migration *m)
@@ -262,14 +262,9 @@ static void compare(struct migration *m)
 
 	check_objects(m->ck, after);
 	check_unknown_fields(m, &after->docs);
-	json_object *plan = m->speakers_only ? predict_announcements(after)
-					     : plan_build(after, NULL, m->ck->f->now);
-
 	for (size_t i = 0; i < after->lists.objs.n_peers; i++)
 		check_peer(m, after->lists.objs.peers[i]);
-	json_for_each (kube_json_get(plan, "services"), service)
-		check_service(m, service);
-	json_object_put(plan);
+	check_predictions(m, after);
 	cluster_free(after);
 }
 

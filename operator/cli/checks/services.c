@@ -2,6 +2,7 @@
 /*
  * Checks Services, BGP sessions and the configuration. No I/O.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/config_state.h"
@@ -321,8 +322,12 @@ static void report_graceful_restart(struct checker *ck)
 	}
 }
 
-static const char *session_fix(const struct bgp_session_status *status)
+static const char *session_fix(const struct cluster_session *session)
 {
+	const struct bgp_session_status *status = session->status;
+
+	if (session->lacks_frr_k8s)
+		return "check the pods of frr-k8s and the Events of its DaemonSet";
 	if (bgp_session_is_unresolved(status))
 		return "correct the node, or exclude it with spec.nodeSelectors";
 	if (strcmp(status->reason, BGP_REASON_FOREIGN_SESSION) == 0)
@@ -368,7 +373,7 @@ static void check_graceful_restart(struct checker *ck, const struct bgp_session_
 			status->peer);
 }
 
-static enum severity down_severity(const struct checker *ck, const struct down_session *down)
+static enum severity down_severity(const struct checker *ck, const struct cluster_session *down)
 {
 	if (ck->f->now - down->status->since >= SESSION_START_TIME)
 		return BAD;
@@ -378,56 +383,72 @@ static enum severity down_severity(const struct checker *ck, const struct down_s
 }
 
 /* Reports the leading sessions that have the same peer and error. Returns their number. */
-static size_t report_down(struct checker *ck, const struct down_session *down, size_t max)
+static size_t report_down(struct checker *ck, const struct cluster_session *const *down, size_t max)
 {
 	_cleanup_(buf_fini) struct buf sources = {0};
 	size_t n, n_sources = 0;
 
-	for (n = 0; n < max && strcmp(down[n].peer, down->peer) == 0 &&
-		    strcmp(down[n].error, down->error) == 0;
+	for (n = 0; n < max && strcmp(down[n]->peer, down[0]->peer) == 0 &&
+		    strcmp(down[n]->error, down[0]->error) == 0;
 	     n++)
-		if (down[n].source && n_sources++ < SOURCES_MAX)
+		if (down[n]->source && n_sources++ < SOURCES_MAX)
 			buf_printf(&sources, "%s%s", sources.len ? ", " : BGP_ERROR_SOURCE,
-				   down[n].source);
+				   down[n]->source);
 	if (n_sources > SOURCES_MAX)
 		buf_printf(&sources, " and %zu more", n_sources - SOURCES_MAX);
-	for (const struct down_session *d = down; d < down + n; d++)
-		check_report_on(ck, ABOUT(.peer = d->peer, .node = d->node, .label = d->node),
-				down_severity(ck, d), session_fix(d->status),
-				"BGPPeer %s: session down on {}: %s%s", d->peer, d->error,
+	for (size_t i = 0; i < n; i++) {
+		const struct cluster_session *s = down[i];
+
+		check_report_on(ck, ABOUT(.peer = s->peer, .node = s->node, .label = s->node),
+				down_severity(ck, s), session_fix(s),
+				"BGPPeer %s: session down on {}: %s%s", s->peer, s->error,
 				buf_str(&sources));
+		if (s->lacks_frr_k8s)
+			check_suggest(ck, "kubectl -n %s get daemonsets,pods -o wide",
+				      ck->cluster->settings.frr_k8s_namespace);
+	}
 	return n;
 }
 
-/* This is only a note, because frr-k8s works without its BGPSessionStates. */
-static void report_unchecked(struct checker *ck, const struct bgp_session_status *status)
+static int down_cmp(const void *pa, const void *pb)
 {
-	const char *ns = ck->cluster->settings.frr_k8s_namespace;
-	const char *why = ck->f->results[FACT_FRR_SESSIONS].error;
+	const struct cluster_session *a = *(void *const *)pa, *b = *(void *const *)pb;
+	int c = strcmp(a->peer, b->peer);
 
-	if (!ns || strcmp(status->state, SESSION_NOT_CHECKED) != 0)
-		return;
-	if (!why)
-		why = arena_printf(ck->cluster->arena,
-				   "no Ready frr-k8s pod in namespace %s reports it", ns);
-	check_report_on(ck,
-			ABOUT(.peer = status->peer, .node = status->node, .label = status->node),
-			NOTE, NULL, "BGPPeer %s: session not checked on {}: %s", status->peer, why);
+	c = c ? c : strcmp(a->error, b->error);
+	return c ? c : strcmp(a->node, b->node);
 }
 
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
-	size_t n_up = table_count(&cl->established);
+	const struct cluster_session **down =
+		arena_calloc(cl->arena, cl->n_sessions + 1, sizeof(void *));
+	size_t n_down = 0, n_up = 0, n_unchecked = 0;
 
-	for (size_t i = 0; i < cl->n_sessions;)
-		i += report_down(ck, &cl->sessions[i], cl->n_sessions - i);
-	table_for_each (&cl->established, e) {
-		check_bfd(ck, e->value);
-		check_graceful_restart(ck, e->value);
+	for (size_t i = 0; i < cl->n_sessions; i++)
+		if (cl->sessions[i]->state == SESSION_DOWN)
+			down[n_down++] = cl->sessions[i];
+	qsort(down, n_down, sizeof(void *), down_cmp);
+	for (size_t i = 0; i < n_down;)
+		i += report_down(ck, down + i, n_down - i);
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		const struct cluster_session *s = cl->sessions[i];
+
+		if (s->state == SESSION_UP) {
+			n_up++;
+			check_bfd(ck, s->status);
+			check_graceful_restart(ck, s->status);
+		} else if (s->state == SESSION_UNCHECKED) {
+			n_unchecked++;
+			/* This is only a note, because frr-k8s works without its BGPSessionStates.
+			 */
+			check_report_on(ck,
+					ABOUT(.peer = s->peer, .node = s->node, .label = s->node),
+					NOTE, NULL, "BGPPeer %s: session not checked on {}: %s",
+					s->peer, s->error);
+		}
 	}
-	table_for_each (&cl->reported, e)
-		report_unchecked(ck, e->value);
 	/*
 	 * report_graceful_restart() recommends enableGracefulRestart and bfdProfile. With native
 	 * BGP, MetalLB's webhook rejects both, so omit the note while only MetalLB's workloads
@@ -435,7 +456,7 @@ void check_sessions(struct checker *ck)
 	 */
 	if (!facts_have_only_metallb(ck->f))
 		report_graceful_restart(ck);
-	if (cl->n_sessions > 0 || n_up < table_count(&cl->reported))
+	if (n_down + n_unchecked > 0)
 		return;
 	if (n_up > 0)
 		check_pass(ck, "every session is up (sessions: %zu)", n_up);

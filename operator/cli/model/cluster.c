@@ -371,11 +371,8 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	for (size_t i = 0; i < cl->n_services; i++)
 		cluster_drop_superseded(cl, &cl->services[i]);
 	cluster_add_shared(cl);
-	for (size_t i = 0; i < cl->n_services; i++) {
+	for (size_t i = 0; i < cl->n_services; i++)
 		cl->services[i].state = evaluate_state(cl, &cl->services[i]);
-		if (cl->services[i].state == SERVICE_STATE_UNANNOUNCED)
-			cl->n_unannounced++;
-	}
 	return cl;
 }
 
@@ -391,10 +388,9 @@ struct cluster *cluster_free(struct cluster *cl)
 {
 	if (!cl)
 		return NULL;
-	table_for_each (&cl->views, e)
-		announce_view_free(e->value);
+	announce_view_free(cl->view);
 	table_fini(&cl->views);
-	multimap_fini(&cl->sharers);
+	cluster_forget_sharing(cl);
 	for (size_t i = 0; i < cl->n_services; i++) {
 		json_object_put(cl->services[i].events);
 		free(cl->services[i].announcements);
@@ -404,17 +400,13 @@ struct cluster *cluster_free(struct cluster *cl)
 	network_ips_fini(&cl->network);
 	table_fini(&cl->foreign);
 	table_fini(&cl->by_key);
-	table_fini(&cl->established);
-	table_fini(&cl->reported);
-	table_fini(&cl->down);
-	table_fini(&cl->peer_errors);
+	multimap_fini(&cl->sessions_by_node);
 	table_fini(&cl->retained);
 	table_fini(&cl->node_by_name);
 	config_report_free(cl->report);
 	config_free(cl->config);
 	doc_lists_fini(&cl->lists);
 	docs_fini(&cl->docs);
-	free(cl->all_sessions);
 	free(cl->sessions);
 	arena_free(cl->arena);
 	return NULL;

@@ -56,11 +56,25 @@ struct cluster_service {
 /* The state of a session that frr-k8s should have, but whose BGPSessionState is unavailable. */
 #define SESSION_NOT_CHECKED "NotChecked"
 
-/* A BGP session that is not up. */
-struct down_session {
-	const char *peer, *node, *error;
-	const char *source; /* the source address of the failed attempt, or NULL */
+enum session_state {
+	SESSION_UNREPORTED, /* There is no current report. */
+	SESSION_UNCHECKED,  /* see SESSION_NOT_CHECKED */
+	SESSION_DOWN,
+	SESSION_UP,
+};
+
+/* All that is known about the BGP session of one node with one BGPPeer. */
+struct cluster_session {
+	const char *peer, *node;
+	const struct config_peer
+		*config; /* NULL unless the BGPPeer is valid and selects the node */
+	/* The BGPSession or its equivalent for frr-k8s, which may be out of date, or NULL. */
 	const struct bgp_session_status *status;
+	enum session_state state;
+	const char *error;     /* why the session is down or unchecked; otherwise NULL */
+	const char *source;    /* the source address of the failed attempt, or NULL */
+	const char *rejection; /* the speaker's error about the BGPPeer, or NULL */
+	bool lacks_frr_k8s;    /* down, because frr-k8s does not run on the node */
 };
 
 /* A change of a VIP's layer 2 owner. */
@@ -91,25 +105,20 @@ struct cluster {
 	struct table node_by_name;        /* name -> struct node */
 	struct cluster_service *services; /* our LoadBalancer Services, sorted */
 	size_t n_services;
-	size_t n_unannounced;
 	struct table by_key; /* "namespace/name" -> struct cluster_service */
-	/* The BGPSessions, followed by their equivalents for the sessions that frr-k8s runs. */
-	const struct bgp_session_status **all_sessions;
-	size_t n_all_sessions, cap_all_sessions;
-	struct down_session *sessions; /* sorted by peer, error and node */
+	struct cluster_session **sessions;
 	size_t n_sessions, cap_sessions;
-	struct table established; /* "PEER NODE" -> struct bgp_session_status */
-	struct table reported;    /* like `established`, for sessions in any state */
-	struct table down;        /* "PEER NODE" -> struct down_session */
-	struct table peer_errors; /* "PEER NODE" -> the speaker's item of status.errors */
+	struct multimap sessions_by_node; /* node name -> struct cluster_session */
 	/*
 	 * "KIND NAME" -> an item of status.errors, if a speaker uses the object's previous version
 	 */
 	struct table retained;
 	bool retains[CONFIG_KIND_COUNT]; /* the kinds of those objects */
 	/* Built on demand by model/decide.c. */
-	struct table views;      /* node name -> struct announce_view */
-	struct multimap sharers; /* IP as text -> struct cluster_service, oldest first */
+	struct announce_view *view; /* the part that all speakers have in common */
+	struct table views;         /* node name -> struct announce_view */
+	struct table shared_owners; /* shared IP as text -> the result of its election */
+	struct multimap sharers;    /* IP as text -> struct cluster_service, oldest first */
 	bool has_sharers;
 };
 
@@ -141,7 +150,7 @@ bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_servi
 
 /* Returns an array of the *n valid objects of a kind, owned by `cl`. */
 const void *cluster_list(const struct cluster *cl, enum api_kind kind, size_t *n);
-/* Loads the BGP session states into the members from cl->all_sessions to cl->peer_errors. */
+/* Fills cl->sessions and cl->sessions_by_node. */
 void cluster_load_sessions(struct cluster *cl);
 
 /* Appends the IPs of the nodes' network, from the same sources as the operator. */
@@ -176,21 +185,32 @@ bool cluster_resolve_peer(const struct cluster *cl, const struct config_peer *pe
  * and a new speaker is unready while it waits for its sessions.
  */
 bool cluster_reports_sessions(const struct cluster *cl, const char *node);
-/* Returns the BGP session if it is reported as down, or NULL. */
-const struct down_session *cluster_find_down_session(const struct cluster *cl, const char *peer,
-						     const char *node);
+/* Returns the node's session with the BGPPeer. For an unknown one, returns an all-zero entry. */
+const struct cluster_session *cluster_session(const struct cluster *cl, const char *peer,
+					      const char *node);
 
 /* ---- model/decide.c ---- */
 
-/* Runs the decision of the speaker on `node` for one Service alone. `out` points into `a`. */
-void cluster_decide(struct cluster *cl, const char *node, const struct cluster_service *service,
-		    struct arena *a, struct announce_decision *out);
 /*
- * Like cluster_decide(), but elects one owner for all Services that share a VIP, as the speakers do
- * for a VIP without an owner. Returns false if no node can serve all of those Services.
+ * Runs announce_elect() for a Service, regardless of the Services that share its IPs. Do this once
+ * for all nodes. `out` points into `a`.
  */
-bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_service *service,
-		   struct arena *a, struct announce_decision *out);
+void cluster_elect(struct cluster *cl, const struct cluster_service *service, bool rank,
+		   struct arena *a, struct announce_election *out);
+/* Completes the decision of the speaker on `node`. `out` points into `a` and the election. */
+void cluster_decide(struct cluster *cl, const char *node, const struct announce_election *election,
+		    struct arena *a, struct announce_decision *out);
+
+/* The layer 2 election of a VIP among the nodes that can serve all Services which share it. */
+struct shared_owner {
+	const char *winner;   /* NULL without a candidate */
+	bool has_common_node; /* If false, the oldest Service takes precedence. */
+};
+
+/* Returns the election, as the speakers run it for a VIP without an owner. NULL if not shared. */
+const struct shared_owner *cluster_shared_owner(struct cluster *cl, const char *ip);
+/* Discards what was derived from the Services' IPs. Call this after changing those IPs. */
+void cluster_forget_sharing(struct cluster *cl);
 /* Returns the struct cluster_service of each Service that has the IP, oldest first. */
 struct multimap_list cluster_sharers(struct cluster *cl, const char *ip);
 
@@ -227,12 +247,6 @@ void cluster_explain_invalid(const struct cluster *cl, unsigned kinds, const cha
 void cluster_load_retained(struct cluster *cl);
 /* Returns whether a speaker reports using the previous version of the object. */
 bool cluster_is_retained(const struct cluster *cl, enum api_kind kind, const char *name);
-/*
- * Adds the reported announcements that may rest on a previous version to the Service's prediction
- * (`planned`, see plan/predict.h), marked with "previousVersion". Returns whether there are any.
- */
-bool cluster_add_retained(const struct cluster *cl, const struct cluster_service *service,
-			  json_object *planned);
 
 /* ---- model/owners.c ---- */
 
@@ -261,18 +275,12 @@ void cluster_add_shared(struct cluster *cl);
  */
 bool cluster_has_duplicate_owner(const struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why);
-/*
- * Limits the "layer2" list in the Service's prediction (`planned`, see plan/predict.h) to the VIP
- * owners that the speakers report.
- */
-void cluster_confirm_owners(const struct cluster *cl, const struct cluster_service *service,
-			    json_object *planned);
 
 /* ---- model/routes.c ---- */
 
-/* Returns whether the session of `node` with `peer` carries routes to `ip`. */
-bool cluster_peer_carries_ip(const struct cluster *cl, const char *peer, const char *node,
-			     const struct ip *ip);
+/* Returns why the session of `node` with `peer` carries no route to `ip`, or NULL if it does. */
+const char *cluster_route_blocker(const struct cluster *cl, const char *peer, const char *node,
+				  const struct ip *ip);
 /* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */
 bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
 			  const char *node);
@@ -283,12 +291,6 @@ bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, c
  */
 const char *cluster_unsent_ip(const struct cluster *cl, const struct cluster_service *service,
 			      struct buf *why, struct fix *fix);
-/*
- * Limits the "bgp" list in the Service's prediction (`planned`, see plan/predict.h) to the routes
- * that the speakers send, and explains the other routes in "bgpReasons".
- */
-void cluster_confirm_routes(const struct cluster *cl, const struct cluster_service *service,
-			    json_object *planned);
 
 /*
  * Explains why no node reports announcing the Service: appends the reason to `why` and the remedy

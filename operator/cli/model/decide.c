@@ -26,39 +26,55 @@ static struct strs named_interfaces(const struct config *cfg, struct arena *a)
 	return (struct strs){names, n};
 }
 
-/* Returns the cluster as the speaker on `node` sees it. */
-static struct announce_view *view_new(const struct cluster *cl, const char *node)
+static const struct announce_view *common_view(struct cluster *cl)
 {
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	json_object *reported =
-		kube_json_get(cluster_health_node(&cl->health, node)->report, "defaultGateways");
-	struct ip *gateways = arena_calloc(a, json_count(reported), sizeof(*gateways));
-	struct announce_options opt = {.node = node,
+	if (cl->view)
+		return cl->view;
+	struct announce_options opt = {.node = "",
 				       .lb_class = cl->settings.lb_class,
 				       .ignore_exclude_lb = cl->settings.ignore_exclude_lb};
 	struct announce_inputs in = {.cfg = cl->config,
 				     .nodes = cl->nodes,
 				     .n_nodes = cl->n_nodes,
 				     .speakers = &cl->speakers,
-				     .interfaces = named_interfaces(cl->config, a),
-				     .withdraw = cl->settings.withdraw,
-				     .gateways = gateways};
+				     .interfaces = named_interfaces(cl->config, cl->arena),
+				     .withdraw = cl->settings.withdraw};
 
-	json_for_each (reported, item)
-		if (item && ip_parse(json_object_get_string(item), &gateways[in.n_gateways]))
-			in.n_gateways++;
-	return announce_view_new(&opt, &in);
+	return cl->view = announce_view_new(&opt, &in);
 }
 
-void cluster_decide(struct cluster *cl, const char *node, const struct cluster_service *service,
-		    struct arena *a, struct announce_decision *out)
+/* Returns the cluster as the speaker on `node` sees it. */
+static const struct announce_view *view_of(struct cluster *cl, const char *node)
+{
+	const struct announce_view *view = table_find(&cl->views, node);
+
+	if (view)
+		return view;
+	json_object *reported =
+		kube_json_get(cluster_health_node(&cl->health, node)->report, "defaultGateways");
+	struct ip *gateways = arena_calloc(cl->arena, json_count(reported), sizeof(*gateways));
+	size_t n = 0;
+
+	json_for_each (reported, item)
+		n += item && ip_parse(json_object_get_string(item), &gateways[n]);
+	view = announce_view_from(common_view(cl), node, table_find(&cl->node_by_name, node),
+				  gateways, n, cl->arena);
+	table_set(&cl->views, node, (void *)(uintptr_t)view);
+	return view;
+}
+
+void cluster_elect(struct cluster *cl, const struct cluster_service *service, bool rank,
+		   struct arena *a, struct announce_election *out)
 {
 	struct announce_service in = {service->svc, service->slices, service->n_slices};
 
-	/* Views are cached, because building one takes time proportional to the node count. */
-	if (!table_find(&cl->views, node))
-		table_set(&cl->views, node, view_new(cl, node));
-	announce_decide(table_find(&cl->views, node), &in, a, out);
+	announce_elect(common_view(cl), &in, rank, a, out);
+}
+
+void cluster_decide(struct cluster *cl, const char *node, const struct announce_election *election,
+		    struct arena *a, struct announce_decision *out)
+{
+	announce_decide_elected(view_of(cl, node), election, a, out);
 }
 
 /* ---- shared IPs ---- */
@@ -90,48 +106,40 @@ struct multimap_list cluster_sharers(struct cluster *cl, const char *ip)
 	return multimap_find(&cl->sharers, ip);
 }
 
-/* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
-static bool elect_shared(struct cluster *cl, const char *node, struct multimap_list sharers,
-			 struct announce_l2_ip *ip)
+const struct shared_owner *cluster_shared_owner(struct cluster *cl, const char *ip)
 {
+	struct multimap_list sharers = cluster_sharers(cl, ip);
+	struct shared_owner *out = table_find(&cl->shared_owners, ip);
+
+	if (out || sharers.n < 2)
+		return out;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	const char *tenant = "";
 	struct announce_l2_ip shared = {0};
-	bool has_common_node = true;
 
+	out = table_ensure(&cl->shared_owners, ip, sizeof(*out));
+	out->has_common_node = true;
 	for (size_t i = 0; i < sharers.n; i++) {
 		const struct cluster_service *service = sharers.items[i];
 		const char *ns = service->svc->obj.meta.namespace;
+		struct announce_election election;
 		struct announce_decision d;
 
-		cluster_decide(cl, node, service, a, &d);
+		cluster_elect(cl, service, shared.n_candidates == 0, a, &election);
+		announce_decide_elected(cl->view, &election, a, &d);
 		tenant = shared.n_candidates > 0 ? tenant : ns;
 		for (size_t j = 0; j < d.l2.n_ips; j++)
-			if (ip_eq(&d.ips[j], &ip->ip))
-				has_common_node &= announce_l2_share(
-					&shared, &d.l2.ips[j], strcmp(ns, tenant) == 0, node, a);
+			if (strcmp(service->svc->ingress.items[j], ip) == 0)
+				out->has_common_node &= announce_l2_share(
+					&shared, &d.l2.ips[j], strcmp(ns, tenant) == 0, "", a);
 	}
-	announce_l2_set_winner(ip, shared.winner, node);
-	return has_common_node;
+	out->winner = shared.winner;
+	return out;
 }
 
-bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_service *service,
-		   struct arena *a, struct announce_decision *out)
+void cluster_forget_sharing(struct cluster *cl)
 {
-	bool has_common_node = true;
-
-	cluster_decide(cl, node, service, a, out);
-	if (out->l2.n_ips == 0)
-		return true;
-	struct announce_l2_ip *ips = arena_memdup(a, out->l2.ips, out->l2.n_ips * sizeof(*ips));
-
-	for (size_t i = 0; i < out->l2.n_ips; i++) {
-		struct multimap_list sharers = cluster_sharers(cl, service->svc->ingress.items[i]);
-
-		if (sharers.n > 1)
-			has_common_node &= elect_shared(cl, node, sharers, &ips[i]);
-	}
-	out->l2.ips = ips;
-	out->l2.reason = announce_l2_combined_reason(&out->l2);
-	return has_common_node;
+	table_fini(&cl->shared_owners);
+	multimap_fini(&cl->sharers);
+	cl->has_sharers = false;
 }

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/model/facts.h"
 
+#include <string.h>
+
 #include "metallb/clock.h"
 #include "metallb/down_report.h"
 #include "metallb/passwords.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/coexist/kube_proxy.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/webhook/webhook_rules.h"
@@ -15,6 +18,18 @@ static const struct kube_resource frr_configurations = {
 	"frrk8s.metallb.io", "v1beta1", "frrconfigurations", "FRRConfiguration", true};
 static const struct kube_resource frr_sessions = {"frrk8s.metallb.io", "v1beta1",
 						  "bgpsessionstates", "BGPSessionState", true};
+
+static const char *other_frr_k8s_ns(const struct facts *f)
+{
+	const char *ns = workload_frr_k8s_namespace(f, workload_find_speakers(f));
+
+	return ns && strcmp(ns, f->ns) != 0 ? ns : NULL;
+}
+
+enum fact facts_frr_k8s_pods(const struct facts *f)
+{
+	return other_frr_k8s_ns(f) ? FACT_FRR_PODS : FACT_PODS;
+}
 
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
@@ -62,6 +77,7 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_LEGACY_CONFIG] = {"legacy-config", FACTS_STATUS, &kube_configmaps, OURS, "config"},
 	[FACT_FRR_CONFIGURATIONS] = {"frrconfigurations", FACTS_FRR_K8S, &frr_configurations},
 	[FACT_FRR_SESSIONS] = {"bgpsessionstates", FACTS_STATUS, &frr_sessions},
+	[FACT_FRR_PODS] = {"frr-k8s-pods", FACTS_STATUS, &kube_pods, .find_ns = other_frr_k8s_ns},
 	[FACT_PASSWORDS] = {"passwords", FACTS_MIGRATION, &kube_secrets, OURS, NULL,
 			    "type=" PASSWORDS_TYPE},
 	[FACT_SECRETS] = {"secrets", FACTS_SECRETS, &kube_secrets, OURS},

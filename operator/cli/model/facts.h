@@ -52,6 +52,7 @@ enum fact {
 	FACT_LEGACY_CONFIG, /* the ConfigMap of MetalLB v0.9 to v0.12, under its default name */
 	FACT_FRR_CONFIGURATIONS, /* in all namespaces */
 	FACT_FRR_SESSIONS,       /* frr-k8s's BGPSessionStates, in all namespaces */
+	FACT_FRR_PODS,           /* see facts_frr_k8s_pods() */
 	FACT_PASSWORDS,          /* Secrets of type basic-auth */
 	FACT_SECRETS,
 	FACT_PROBE,     /* the connections of `why --probe`; see why/probe.h */
@@ -83,6 +84,8 @@ enum fact_set {
 	FACTS_CLOCKS = 1 << 8,
 };
 
+struct facts;
+
 /* Describes the API request that fetches a fact. */
 struct fact_source {
 	const char *label; /* names the fact in messages */
@@ -92,6 +95,8 @@ struct fact_source {
 	const char *name;     /* name of the object to get; NULL to list objects */
 	const char *selector; /* field selector, or NULL */
 	const char *labels;   /* label selector, or NULL */
+	/* Takes the namespace from other facts, if set. For NULL, the fact is not read. */
+	const char *(*find_ns)(const struct facts *f);
 };
 
 extern const struct fact_source fact_sources[FACT_COUNT];
@@ -124,6 +129,8 @@ struct facts {
 	struct json_object *crds; /* array of the CRDs embedded in this binary */
 };
 
+/* Returns the fact that has frr-k8s's pods: FACT_FRR_PODS only if they are in another namespace. */
+enum fact facts_frr_k8s_pods(const struct facts *f);
 /* Returns the API server's time when it sent the fact, or f->now if that is not recorded. */
 int64_t facts_read_at(const struct facts *f, enum fact fact);
 /* Converts the Date header of a reply to microseconds. Returns 0 if there was none. */

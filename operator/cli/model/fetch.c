@@ -460,7 +460,7 @@ void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped)
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 		const struct fact_source *source = &fact_sources[fact];
 
-		if (!(source->sets & sets) || skipped & FACT_BIT(fact))
+		if (!(source->sets & sets) || skipped & FACT_BIT(fact) || source->find_ns)
 			continue;
 		if (source->name)
 			fetch_object(fetch, fact, fact_source_ns(source, fetch->facts->ns),
@@ -468,6 +468,18 @@ void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped)
 		else
 			fetch_list(fetch, fact, (struct query){0});
 	}
+}
+
+void fetch_dependent(struct fetch *fetch)
+{
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
+		const struct fact_source *source = &fact_sources[fact];
+		const char *ns = source->find_ns ? source->find_ns(fetch->facts) : NULL;
+
+		if (ns && source->sets & fetch->facts->sets)
+			fetch_list(fetch, fact, (struct query){.ns = ns});
+	}
+	fetch_wait(fetch);
 }
 
 static bool parse_crds(struct json_object *list, struct err *err)
@@ -510,6 +522,7 @@ static bool facts_fetch(struct kube_client *client, const char *ns, unsigned set
 		return false;
 	fetch_sets(&fetch, sets, 0);
 	fetch_wait(&fetch);
+	fetch_dependent(&fetch);
 	if (fetch.truncated && facts->results[FACT_BGPSTATUSES].value) {
 		json_set(facts->results[FACT_BGPSTATUSES].value, "{'truncated':true}");
 		if (sets & FACTS_STATUS)

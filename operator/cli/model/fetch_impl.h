@@ -35,6 +35,8 @@ void fetch_object(struct fetch *fetch, enum fact fact, const char *ns, const cha
 void fetch_list(struct fetch *fetch, enum fact fact, struct query query);
 /* Starts to fetch the facts in `sets` (enum fact_set), except those in the mask `skipped`. */
 void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped);
+/* Fetches the facts whose namespace depends on the other facts, and blocks meanwhile. */
+void fetch_dependent(struct fetch *fetch);
 /* Blocks until all requests have finished. */
 void fetch_wait(struct fetch *fetch);
 /*

@@ -181,7 +181,7 @@ static void fetch_narrowed(struct fetch *fetch, struct target *t)
 		if (shares_ip(t, other))
 			fetch_details(fetch, other);
 	fetch_neighbor_statuses(fetch, t);
-	fetch_wait(fetch);
+	fetch_dependent(fetch);
 	if (!services->value)
 		services->value = json_new("{'items':[]}");
 	json_append(kube_json_get(services->value, "items"), "%p", json_object_get(t->service));

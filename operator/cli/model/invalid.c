@@ -51,13 +51,13 @@ void cluster_explain_invalid(const struct cluster *cl, unsigned kinds, const cha
 			     struct buf *why, struct fix *fix)
 {
 	/* Most commands do not read Secrets, so only the speakers know about a missing one. */
-	table_for_each (&cl->peer_errors, e) {
-		const char *peer = kube_json_str(e->value, "name");
+	for (size_t i = 0; kinds & INVALID_PEER && i < cl->n_sessions; i++) {
+		const struct cluster_session *s = cl->sessions[i];
 
-		if (!(kinds & INVALID_PEER) || !is_advertised_to(cl, pool, peer))
+		if (!s->rejection || !is_advertised_to(cl, pool, s->peer))
 			continue;
-		name_object(API_BGPPEER, peer, why, fix);
-		buf_add_str(why, kube_json_str(e->value, "message"));
+		name_object(API_BGPPEER, s->peer, why, fix);
+		buf_add_str(why, s->rejection);
 		return;
 	}
 	for (size_t i = 0; i < cl->report->n_findings; i++) {

@@ -83,9 +83,11 @@ static bool is_eligible(struct cluster *cl, const struct cluster_service *servic
 			const struct service_status *status)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_election election;
 	struct announce_decision d;
 
-	cluster_decide(cl, status->node, service, a, &d);
+	cluster_elect(cl, service, false, a, &election);
+	cluster_decide(cl, status->node, &election, a, &d);
 	if (d.gate != ANNOUNCE_YES || i >= d.n_ips)
 		return false;
 	return is_layer2(status) ? d.l2.ips[i].is_candidate : d.bgp.reasons[i] == ANNOUNCE_YES;
@@ -169,32 +171,4 @@ bool cluster_has_duplicate_owner(const struct cluster *cl, const struct cluster_
 		separator = " and ";
 	}
 	return true;
-}
-
-static bool is_owner(const struct cluster_service *service, const char *node)
-{
-	for (size_t i = 0; i < service->n_announcements; i++)
-		if (is_layer2(service->announcements[i].status) &&
-		    strcmp(service->announcements[i].status->node, node) == 0)
-			return true;
-	return false;
-}
-
-void cluster_confirm_owners(const struct cluster *cl, const struct cluster_service *service,
-			    json_object *planned)
-{
-	json_object *list = kube_json_get(planned, "layer2");
-
-	if (!cluster_has_full_list(cl, FACT_L2STATUSES))
-		return;
-	for (size_t i = json_count(list); i-- > 0;) {
-		if (is_owner(service, kube_json_str(json_item(list, i), "node")))
-			continue;
-		json_object_array_del_idx(list, i, 1);
-		/*
-		 * Clear the reasons why other nodes do not announce, because they assume the
-		 * predicted owner.
-		 */
-		json_set(planned, "{'layer2Reasons':{}}");
-	}
 }

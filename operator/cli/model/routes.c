@@ -3,9 +3,6 @@
  * Determines which routes reach a router. A ServiceBGPStatus lists the peers that the
  * advertisements select; the session must also be established and carry the address family. No I/O.
  */
-#include <string.h>
-
-#include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
 struct blocker {
@@ -17,18 +14,13 @@ struct blocker {
 static struct blocker find_blocker(const struct cluster *cl, const char *peer, const char *node,
 				   const struct ip *ip)
 {
-	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
-	const struct bgp_session_status *up = table_find(&cl->established, key);
-	const struct down_session *down = up ? NULL : cluster_find_down_session(cl, peer, node);
+	const struct cluster_session *s = cluster_session(cl, peer, node);
 	const struct config_peer *config = config_find_peer(cl->config, peer);
-	bool has_frr_k8s = cl->settings.backend == BACKEND_FRR_K8S;
-	json_object *unwritten = has_frr_k8s ? table_find(&cl->peer_errors, key) : NULL;
 	const char *error = "";
-
-	if (up)
-		error = ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
 	struct config_peer resolved;
 
+	if (s->state == SESSION_UP)
+		error = ip->family == IP_V6 ? s->status->ipv6_error : s->status->ipv4_error;
 	if (config && cluster_resolve_peer(cl, config, node, &resolved, NULL) &&
 	    !config_peer_has_family(&resolved, ip))
 		return (struct blocker){
@@ -41,17 +33,17 @@ static struct blocker find_blocker(const struct cluster *cl, const char *peer, c
 			error,
 			"enable the address family on the router and on the nodes' interfaces"};
 	/* With frr-k8s, a speaker reports a failed write for each peer. */
-	if (unwritten)
+	if (s->rejection && cl->settings.backend == BACKEND_FRR_K8S)
 		return (struct blocker){
-			kube_json_str(unwritten, "message"),
+			s->rejection,
 			"correct that error; until then, frr-k8s has only its earlier routes"};
-	return (struct blocker){down ? down->error : NULL, NULL};
+	return (struct blocker){s->state == SESSION_DOWN ? s->error : NULL, NULL};
 }
 
-bool cluster_peer_carries_ip(const struct cluster *cl, const char *peer, const char *node,
-			     const struct ip *ip)
+const char *cluster_route_blocker(const struct cluster *cl, const char *peer, const char *node,
+				  const struct ip *ip)
 {
-	return !find_blocker(cl, peer, node, ip).why;
+	return find_blocker(cl, peer, node, ip).why;
 }
 
 bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
@@ -111,61 +103,4 @@ const char *cluster_unsent_ip(const struct cluster *cl, const struct cluster_ser
 		if (ip_parse(ips->items[i], &ip) && explain_unsent(cl, service, &ip, why, fix))
 			return ips->items[i];
 	return NULL;
-}
-
-static bool is_reported(const struct cluster_service *service, const char *peer, const char *node)
-{
-	for (size_t i = 0; i < service->n_announcements; i++) {
-		const struct service_status *status = service->announcements[i].status;
-
-		if (strcmp(status->node, node) == 0 && strs_contains(&status->peers, peer))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Removes from the predicted `route` each node that does not actually advertise the route, and
- * records why in `reasons`. Returns whether any node is left.
- */
-static bool confirm_route(const struct cluster *cl, const struct cluster_service *service,
-			  json_object *route, json_object *reasons)
-{
-	const char *peer = kube_json_str(route, "peer"), *text = kube_json_str(route, "prefix");
-	json_object *nodes = kube_json_get(route, "nodes");
-	struct prefix prefix;
-
-	if (json_flag(route, "previousVersion"))
-		return true; /* The entry comes from the reports. */
-	if (!prefix_parse(text, &prefix))
-		return false;
-	for (size_t i = 0; i < json_count(nodes);) {
-		const char *node = json_object_get_string(json_item(nodes, i));
-		const char *why = find_blocker(cl, peer, node, &prefix.ip).why;
-
-		if (!why && cluster_has_bgp_statuses(cl, service) &&
-		    !is_reported(service, peer, node))
-			why = "the speaker does not report the route";
-		if (!why) {
-			i++;
-			continue;
-		}
-		_cleanup_free_ char *reason =
-			xasprintf("%s is not sent to %s: %s", text, peer, why);
-
-		json_append(json_child(reasons, reason, "[]"), "%s", node);
-		json_object_array_del_idx(nodes, i, 1);
-	}
-	return json_count(nodes) > 0;
-}
-
-void cluster_confirm_routes(const struct cluster *cl, const struct cluster_service *service,
-			    json_object *planned)
-{
-	json_object *routes = kube_json_get(planned, "bgp"),
-		    *reasons = kube_json_get(planned, "bgpReasons");
-
-	for (size_t i = json_count(routes); i-- > 0;)
-		if (!confirm_route(cl, service, json_item(routes, i), reasons))
-			json_object_array_del_idx(routes, i, 1);
 }

@@ -1,14 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads BGP session states from BGPSessions and from frr-k8s's BGPSessionStates, and the speakers'
- * errors about BGPPeers.
+ * Builds the BGP sessions from the BGPPeers, the BGPSessions, frr-k8s's pods and BGPSessionStates,
+ * and the speakers' errors about BGPPeers.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
+#include "operator/install/rollout.h"
+
+static struct cluster_session *session_find(const struct cluster *cl, const char *peer,
+					    const char *node)
+{
+	struct multimap_list list = multimap_find(&cl->sessions_by_node, node);
+
+	for (size_t i = 0; i < list.n; i++)
+		if (strcmp(((const struct cluster_session *)list.items[i])->peer, peer) == 0)
+			return (void *)(uintptr_t)list.items[i];
+	return NULL;
+}
+
+const struct cluster_session *cluster_session(const struct cluster *cl, const char *peer,
+					      const char *node)
+{
+	static const struct cluster_session unknown;
+
+	return session_find(cl, peer, node) ?: &unknown;
+}
 
 static bool selects_node(const struct cluster *cl, const char *name, const char *node)
 {
@@ -41,15 +60,15 @@ static bool gateway_is_applied(const struct cluster *cl, const struct config_pee
 bool cluster_resolve_peer(const struct cluster *cl, const struct config_peer *peer,
 			  const char *node, struct config_peer *out, struct err *err)
 {
-	_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node);
-	const struct bgp_session_status *session = table_find(&cl->reported, key);
+	const struct cluster_session *s = cluster_session(cl, peer->name, node);
 	const struct node *found = table_find(&cl->node_by_name, node);
 	struct ip gateway;
 
 	if (!config_peer_resolve(peer, found ? &found->obj.meta : NULL, out, err))
 		return false;
-	if (peer->gateway_family && session && gateway_is_applied(cl, peer) &&
-	    ip_parse_n(session->address, strcspn(session->address, "%"), &gateway))
+	if (peer->gateway_family && s->state != SESSION_UNREPORTED &&
+	    gateway_is_applied(cl, peer) &&
+	    ip_parse_n(s->status->address, strcspn(s->status->address, "%"), &gateway))
 		out->address = gateway;
 	return true;
 }
@@ -64,17 +83,51 @@ bool cluster_reports_sessions(const struct cluster *cl, const char *node)
 	       !reported_health_is_silent(rh);
 }
 
-static int session_cmp(const void *pa, const void *pb)
+static struct cluster_session *session_add(struct cluster *cl, const char *peer, const char *node)
 {
-	const struct down_session *a = pa, *b = pb;
-	int c = strcmp(a->peer, b->peer);
+	struct cluster_session *s = arena_alloc(cl->arena, sizeof(*s));
 
-	c = c ? c : strcmp(a->error, b->error);
-	return c ? c : strcmp(a->node, b->node);
+	*s = (struct cluster_session){.peer = peer, .node = node};
+	if (selects_node(cl, peer, node))
+		s->config = config_find_peer(cl->config, peer);
+	ARRAY_GROW(cl->sessions, cl->n_sessions, cl->cap_sessions);
+	cl->sessions[cl->n_sessions++] = s;
+	multimap_add(&cl->sessions_by_node, node, s);
+	return s;
 }
 
-static void down_session_add(struct cluster *cl, const struct bgp_session_status *status)
+static struct cluster_session *session_ensure(struct cluster *cl, const char *peer,
+					      const char *node)
 {
+	return session_find(cl, peer, node) ?: session_add(cl, peer, node);
+}
+
+static void load_rejections(struct cluster *cl)
+{
+	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state) {
+		json_object *status = kube_json_get(state, "status");
+		const char *node = json_str_at(status, "health", "node");
+
+		json_for_each (kube_json_get(status, "errors"), error)
+			if (json_is(error, "kind", "BGPPeer") &&
+			    !json_flag(error, CONFIG_STATE_PREVIOUS))
+				session_ensure(cl, kube_json_str(error, "name"), node)->rejection =
+					kube_json_str(error, "message");
+	}
+}
+
+static void load_status(struct cluster *cl, const struct bgp_session_status *status)
+{
+	struct cluster_session *s = session_ensure(cl, status->peer, status->node);
+	bool is_expected = s->config || cl->retains[API_BFDPROFILE] ||
+			   cluster_is_retained(cl, API_BGPPEER, s->peer);
+
+	s->status = status;
+	if (!is_expected || !cluster_reports_sessions(cl, s->node))
+		return;
+	s->state = strcmp(status->state, BGP_SESSION_ESTABLISHED) == 0 ? SESSION_UP : SESSION_DOWN;
+	if (s->state == SESSION_UP)
+		return;
 	char *error = arena_strdup(cl->arena,
 				   *status->last_error ? status->last_error : "not connected yet");
 	char *source = strstr(error, BGP_ERROR_SOURCE);
@@ -82,47 +135,9 @@ static void down_session_add(struct cluster *cl, const struct bgp_session_status
 	/* Without the address, the nodes that have the same error share one finding. */
 	if (source) {
 		*source = '\0';
-		source += strlen(BGP_ERROR_SOURCE);
+		s->source = source + strlen(BGP_ERROR_SOURCE);
 	}
-	ARRAY_GROW(cl->sessions, cl->n_sessions, cl->cap_sessions);
-	cl->sessions[cl->n_sessions++] =
-		(struct down_session){status->peer, status->node, error, source, status};
-}
-
-static void load_peer_errors(struct cluster *cl)
-{
-	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state) {
-		json_object *status = kube_json_get(state, "status");
-		const char *node = json_str_at(status, "health", "node");
-
-		json_for_each (kube_json_get(status, "errors"), error) {
-			if (!json_is(error, "kind", "BGPPeer") ||
-			    json_flag(error, CONFIG_STATE_PREVIOUS))
-				continue;
-			_cleanup_free_ char *key =
-				xasprintf("%s %s", kube_json_str(error, "name"), node);
-
-			table_set(&cl->peer_errors, key, error);
-		}
-	}
-}
-
-static void session_add(struct cluster *cl, const struct bgp_session_status *status)
-{
-	_cleanup_free_ char *key = xasprintf("%s %s", status->peer, status->node);
-	bool retained =
-		cl->retains[API_BFDPROFILE] || cluster_is_retained(cl, API_BGPPEER, status->peer);
-
-	ARRAY_GROW(cl->all_sessions, cl->n_all_sessions, cl->cap_all_sessions);
-	cl->all_sessions[cl->n_all_sessions++] = status;
-	if ((!retained && !selects_node(cl, status->peer, status->node)) ||
-	    !cluster_reports_sessions(cl, status->node))
-		return;
-	table_set(&cl->reported, key, (void *)(uintptr_t)status);
-	if (strcmp(status->state, BGP_SESSION_ESTABLISHED) == 0)
-		table_set(&cl->established, key, (void *)(uintptr_t)status);
-	else if (strcmp(status->state, SESSION_NOT_CHECKED) != 0)
-		down_session_add(cl, status);
+	s->error = error;
 }
 
 /* ---- frr-k8s ---- */
@@ -145,81 +160,123 @@ static const char *frr_neighbor(struct arena *a, const struct config_peer *peer)
 	return arena_strdup(a, buf_str(&text));
 }
 
-/* Adds the node's session with the peer. `states` is the index of load_frr_sessions(). */
-static void frr_session_add(struct cluster *cl, const struct table *states,
-			    const struct config_peer *peer, const char *node)
+/* What frr-k8s shows in the namespace whose FRRConfigurations it reads. */
+struct frr_k8s {
+	struct multimap states; /* node name -> the BGPSessionStates that have a status */
+	struct table pods;      /* node name -> its frr-k8s pod, preferably a Ready one */
+	bool is_installed;
+};
+
+static void frr_k8s_read(struct frr_k8s *frr, const struct facts *f, const char *ns)
 {
-	struct bgp_session_status *status = arena_alloc(cl->arena, sizeof(*status));
-	_cleanup_free_ char *key = xasprintf("%s %s %s", node, frr_neighbor(cl->arena, peer),
-					     strcmp(peer->vrf, "default") == 0 ? "" : peer->vrf);
-	json_object *found = table_find(states, key);
+	json_for_each (f->results[FACT_FRR_SESSIONS].value, o)
+		if (strcmp(kube_meta_str(o, "namespace"), ns) == 0)
+			multimap_add(&frr->states, json_str_at(o, "status", "node"), o);
+	json_for_each (f->results[facts_frr_k8s_pods(f)].value, pod)
+		if (workload_runs_frr_k8s(pod) &&
+		    !json_true_condition(table_find(&frr->pods, pod_target_node(pod)), "Ready"))
+			table_set(&frr->pods, pod_target_node(pod), pod);
+	/* `why` reads the DaemonSets of only a few namespaces. */
+	frr->is_installed = table_count(&frr->pods) > 0;
+	json_for_each (f->results[FACT_DAEMONSETS].value, o)
+		frr->is_installed |=
+			strcmp(kube_meta_str(o, "namespace"), ns) == 0 && workload_runs_frr_k8s(o);
+}
+
+/* frr-k8s also reports the sessions of other FRRConfigurations, which are ignored. */
+static json_object *frr_state_find(const struct cluster *cl, const struct frr_k8s *frr,
+				   const struct cluster_session *s)
+{
+	struct multimap_list list = multimap_find(&frr->states, s->node);
+	const char *neighbor = frr_neighbor(cl->arena, s->config);
+	const char *vrf = strcmp(s->config->vrf, "default") == 0 ? "" : s->config->vrf;
+
+	for (size_t i = 0; i < list.n; i++) {
+		json_object *status = kube_json_get((void *)(uintptr_t)list.items[i], "status");
+
+		if (json_is(status, "peer", neighbor) && json_is(status, "vrf", vrf))
+			return status;
+	}
+	return NULL;
+}
+
+/* Sets the session's state and error. Returns the BGPSessionState's status if they rest on it. */
+static json_object *frr_evaluate(const struct cluster *cl, const struct frr_k8s *frr,
+				 struct cluster_session *s)
+{
+	const struct fact_result *pods = &cl->f->results[facts_frr_k8s_pods(cl->f)];
+	const char *ns = cl->settings.frr_k8s_namespace;
+	json_object *pod = table_find(&frr->pods, s->node), *found = frr_state_find(cl, frr, s);
 	const char *state = kube_json_str(found, "bgpStatus");
+	/* A state keeps its last value when the pod that writes it stops. */
+	bool is_stale = pod ? !json_true_condition(pod, "Ready") : frr->is_installed;
+
+	s->lacks_frr_k8s = pods->value && is_stale && !(pod && pod_is_in_transition(cl->f, pod));
+	if (s->lacks_frr_k8s) {
+		s->state = SESSION_DOWN;
+		s->error = pod ? "the frr-k8s pod is not Ready" : "frr-k8s has no pod";
+		return NULL;
+	}
+	if (pods->error || is_stale || !*state) {
+		s->state = SESSION_UNCHECKED;
+		s->error = cl->f->results[FACT_FRR_SESSIONS].error ?: pods->error;
+		if (!s->error)
+			s->error = arena_printf(
+				cl->arena, "no Ready frr-k8s pod in namespace %s reports it", ns);
+		return NULL;
+	}
+	s->state = strcmp(state, BGP_SESSION_ESTABLISHED) == 0 ? SESSION_UP : SESSION_DOWN;
+	/* By default, frr-k8s polls FRR every two minutes. */
+	if (s->state == SESSION_DOWN)
+		s->error = arena_printf(
+			cl->arena, "frr-k8s reports the state %s, which can be two minutes old",
+			state);
+	return found;
+}
+
+static void frr_session_load(struct cluster *cl, const struct frr_k8s *frr,
+			     struct cluster_session *s)
+{
+	static const char *const names[] = {[SESSION_UNCHECKED] = SESSION_NOT_CHECKED,
+					    [SESSION_DOWN] = BGP_SESSION_DOWN,
+					    [SESSION_UP] = BGP_SESSION_ESTABLISHED};
+	struct bgp_session_status *status = arena_alloc(cl->arena, sizeof(*status));
+	json_object *found = frr_evaluate(cl, frr, s);
 	char address[IP_STR_MAX];
 
 	*status = (struct bgp_session_status){
-		.node = node,
-		.peer = peer->name,
-		.address = arena_strdup(cl->arena, ip_format(&peer->address, address)),
-		.vrf = peer->vrf,
-		.state = *state ? state : SESSION_NOT_CHECKED,
+		.node = s->node,
+		.peer = s->peer,
+		.address = arena_strdup(cl->arena, ip_format(&s->config->address, address)),
+		.vrf = s->config->vrf,
+		.state = names[s->state],
 		.reason = "",
 		.duplicate_of = "",
 		.bfd_state = "",
-		.last_error = "",
+		.last_error = s->state == SESSION_DOWN ? s->error : "",
 		.ipv4_error = "",
 		.ipv6_error = "",
 	};
-	if (*state && strcmp(state, BGP_SESSION_ESTABLISHED) != 0) {
-		status->state = BGP_SESSION_DOWN;
-		/* By default, frr-k8s polls FRR every two minutes. */
-		status->last_error = arena_printf(
-			cl->arena, "frr-k8s reports the state %s, which can be two minutes old",
-			state);
-	}
-	if (*state && *peer->bfd_profile)
+	if (found && *s->config->bfd_profile)
 		status->bfd_state =
 			json_is(found, "bfdStatus", "Up") ? BGP_BFD_STATE_UP : BGP_BFD_STATE_DOWN;
-	session_add(cl, status);
+	s->status = status;
 }
 
-/*
- * Adds a session for each BGPPeer and each of its nodes. frr-k8s also reports the sessions of other
- * FRRConfigurations, which are ignored.
- */
 static void load_frr_sessions(struct cluster *cl)
 {
-	_cleanup_(table_fini) struct table states = {0};  /* "NODE NEIGHBOR VRF" -> status */
-	_cleanup_(table_fini) struct table unready = {0}; /* pods, by name */
+	struct frr_k8s frr = {0};
 
-	json_for_each (cl->f->results[FACT_PODS].value, pod)
-		if (!json_true_condition(pod, "Ready"))
-			table_set(&unready, kube_meta_str(pod, "name"), pod);
-	json_for_each (cl->f->results[FACT_FRR_SESSIONS].value, o) {
-		json_object *status = kube_json_get(o, "status");
-		json_object *owner = json_item(json_at(o, "metadata", "ownerReferences"), 0);
-		_cleanup_free_ char *key =
-			xasprintf("%s %s %s", kube_json_str(status, "node"),
-				  kube_json_str(status, "peer"), kube_json_str(status, "vrf"));
+	frr_k8s_read(&frr, cl->f, cl->settings.frr_k8s_namespace);
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		struct cluster_session *s = cl->sessions[i];
 
-		/* A state keeps its last value when the pod that writes it stops. */
-		if (owner && table_find(&unready, kube_json_str(owner, "name")))
-			continue;
-		/* frr-k8s reads the FRRConfigurations of its own namespace only. */
-		if (status &&
-		    strcmp(kube_meta_str(o, "namespace"), cl->settings.frr_k8s_namespace) == 0)
-			table_set(&states, key, status);
+		/* While the backend changes, a node can still have a BGPSession. */
+		if (s->config && !s->status && cluster_reports_sessions(cl, s->node))
+			frr_session_load(cl, &frr, s);
 	}
-	for (size_t i = 0; i < cl->config->n_peers; i++)
-		for (size_t k = 0; k < cl->n_nodes; k++) {
-			const struct config_peer *peer = &cl->config->peers[i];
-			const char *node = cl->nodes[k]->obj.meta.name;
-			_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node);
-
-			/* While the backend changes, a node can still have a BGPSession. */
-			if (selects_node(cl, peer->name, node) &&
-			    cluster_reports_sessions(cl, node) && !table_find(&cl->reported, key))
-				frr_session_add(cl, &states, peer, node);
-		}
+	multimap_fini(&frr.states);
+	table_fini(&frr.pods);
 }
 
 /* ---- all sessions ---- */
@@ -229,24 +286,15 @@ void cluster_load_sessions(struct cluster *cl)
 	size_t n;
 	const struct bgp_session_status *const *all = cluster_list(cl, API_BGPSESSION, &n);
 
-	load_peer_errors(cl);
+	for (size_t i = 0; i < cl->config->n_peers; i++)
+		for (size_t k = 0; k < cl->n_nodes; k++)
+			if (announce_peer_selects_node(&cl->config->peers[i],
+						       &cl->nodes[k]->obj.meta.labels))
+				session_add(cl, cl->config->peers[i].name,
+					    cl->nodes[k]->obj.meta.name);
 	for (size_t i = 0; i < n; i++)
-		session_add(cl, all[i]);
+		load_status(cl, all[i]);
 	if (cl->settings.frr_k8s_namespace)
 		load_frr_sessions(cl);
-	if (cl->n_sessions > 1)
-		qsort(cl->sessions, cl->n_sessions, sizeof(*cl->sessions), session_cmp);
-	for (size_t i = 0; i < cl->n_sessions; i++)
-		table_set(&cl->down,
-			  arena_printf(cl->arena, "%s %s", cl->sessions[i].peer,
-				       cl->sessions[i].node),
-			  &cl->sessions[i]);
-}
-
-const struct down_session *cluster_find_down_session(const struct cluster *cl, const char *peer,
-						     const char *node)
-{
-	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
-
-	return table_find(&cl->down, key);
+	load_rejections(cl);
 }

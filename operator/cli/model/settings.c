@@ -38,14 +38,6 @@ static bool has_canary(const struct facts *f)
 	return false;
 }
 
-static const char *frr_k8s_namespace(const struct facts *f, json_object *speaker)
-{
-	if (!strstr(workload_env(speaker, "METALLB_BGP_TYPE"), "frr-k8s"))
-		return NULL;
-	return or_else(workload_arg(speaker, "frrk8s-namespace"),
-		       or_else(workload_env(speaker, "FRRK8S_NAMESPACE"), f->ns));
-}
-
 bool settings_disable_data_plane(const struct facts *f)
 {
 	json_object *resource = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
@@ -77,7 +69,7 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 	struct cluster_settings s = {
 		.lb_class = or_else(opt ? opt->lb_class : NULL,
 				    or_else(kube_json_str(spec, "loadBalancerClass"), class)),
-		.frr_k8s_namespace = frr_k8s_namespace(f, speaker),
+		.frr_k8s_namespace = workload_frr_k8s_namespace(f, speaker),
 		.ignore_exclude_lb = is_set(json_at(pending, "speakerConfig", "ignoreExcludeLB"),
 					    speaker, "ignore-exclude-lb"),
 		.secret_passthrough = is_set(json_at(pending, "frrk8sConfig", "secretPassthrough"),

@@ -3,16 +3,11 @@
  * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */
 
-#include <sys/param.h>
-
 #include "metallb/clock.h"
 #include "metallb/config_state.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
-
-#define DECISIONS_MAX 20000 /* speaker decisions to replay in total; takes about a second */
-#define NODES_MIN     3
 
 /*
  * Reasons why a node does not announce a VIP, ordered by how close the node came to announcing. The
@@ -48,15 +43,6 @@ static const struct reason {
 	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", INVALID_ADV},
 };
 
-/* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
-static size_t speakers_to_evaluate(const struct cluster *cl)
-{
-	size_t per_service = cl->n_unannounced ? DECISIONS_MAX / cl->n_unannounced : 0;
-
-	per_service = MAX(per_service, NODES_MIN);
-	return MIN(per_service, cl->speakers.n);
-}
-
 struct evaluation {
 	struct strs vips; /* the Service's IPs that are evaluated */
 	size_t rank;      /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
@@ -77,20 +63,18 @@ static void record_reason(struct evaluation *eval, enum announce_reason reason, 
 	}
 }
 
-static bool is_usable(const struct cluster *cl, const char *peer, const char *node)
-{
-	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
-
-	return cluster_peer_runs(cl, peer, node) && !table_find(&cl->peer_errors, key);
-}
-
 static bool has_peer(const struct cluster *cl, const struct announce_bgp *bgp, const char *node)
 {
+	struct multimap_list sessions = multimap_find(&cl->sessions_by_node, node);
+
 	for (size_t i = 0; i < bgp->n_routes; i++)
-		for (size_t k = 0; k < cl->config->n_peers; k++)
-			if (announce_route_is_for(&bgp->routes[i], cl->config->peers[k].name) &&
-			    is_usable(cl, cl->config->peers[k].name, node))
+		for (size_t k = 0; k < sessions.n; k++) {
+			const struct cluster_session *s = sessions.items[k];
+
+			if (s->config && !s->rejection && cluster_has_speaker(cl, node) &&
+			    announce_route_is_for(&bgp->routes[i], s->peer))
 				return true;
+		}
 	return false;
 }
 
@@ -99,13 +83,22 @@ static bool is_dead(const struct cluster *cl, const char *node)
 	return reported_health_is_silent(cluster_health_node(&cl->health, node));
 }
 
+static bool has_live_candidate(const struct cluster *cl, const struct announce_l2_ip *ip)
+{
+	for (size_t i = 0; i < ip->n_candidates; i++)
+		if (!is_dead(cl, ip->candidates[i].node))
+			return true;
+	return false;
+}
+
 static void evaluate_speaker(struct cluster *cl, const char *node,
-			     const struct cluster_service *service, struct evaluation *eval)
+			     const struct cluster_service *service,
+			     const struct announce_election *election, struct evaluation *eval)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct announce_decision d;
 
-	cluster_decide(cl, node, service, a, &d);
+	cluster_decide(cl, node, election, a, &d);
 	if (d.gate != ANNOUNCE_YES) {
 		record_reason(eval, d.gate, node);
 		return;
@@ -123,7 +116,7 @@ static void evaluate_speaker(struct cluster *cl, const char *node,
 		if (l2->reason == ANNOUNCE_DEFAULT_GATEWAY ||
 		    d.bgp.reasons[i] == ANNOUNCE_DEFAULT_GATEWAY)
 			eval->gateway = service->svc->ingress.items[i];
-		eval->l2 |= l2->is_candidate || (l2->winner && !is_dead(cl, l2->winner));
+		eval->l2 = eval->l2 || l2->is_candidate || has_live_candidate(cl, l2);
 		eval->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
 		record_reason(eval,
 			      l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->ineligible_reason
@@ -199,7 +192,7 @@ static void explain_gateway(const char *vip, struct buf *why, struct fix *fix)
 
 /* Evaluates the Service's IP number i on the nodes that report announcing the Service. */
 static struct evaluation evaluate_vip(struct cluster *cl, const struct cluster_service *service,
-				      size_t i)
+				      const struct announce_election *election, size_t i)
 {
 	struct evaluation eval = {.vips = {&service->svc->ingress.items[i], 1},
 				  .rank = ARRAY_SIZE(reasons),
@@ -208,8 +201,8 @@ static struct evaluation evaluate_vip(struct cluster *cl, const struct cluster_s
 	for (size_t k = 0; k < service->n_announcements && !eval.bgp; k++) {
 		const struct announcement *a = &service->announcements[k];
 
-		evaluate_speaker(cl, a->status->node, service, &eval);
-		if (a->shared_ip != eval.vips.items[0])
+		evaluate_speaker(cl, a->status->node, service, election, &eval);
+		if (!a->sharer || !strs_contains(&a->sharer->svc->ingress, eval.vips.items[0]))
 			continue;
 		eval.l2 |= a->status->obj.kind == API_SERVICEL2STATUS;
 		eval.bgp |= a->status->obj.kind == API_SERVICEBGPSTATUS;
@@ -244,8 +237,12 @@ const char *cluster_unannounced_ip(struct cluster *cl, const struct cluster_serv
 		     cluster_has_full_list(cl, FACT_BGPADVS) && table_count(&cl->retained) == 0;
 
 	if (known && ips->n == 2) {
-		struct evaluation evals[] = {evaluate_vip(cl, service, 0),
-					     evaluate_vip(cl, service, 1)};
+		_cleanup_(arena_freep) struct arena *a = arena_new();
+		struct announce_election election;
+
+		cluster_elect(cl, service, false, a, &election);
+		struct evaluation evals[] = {evaluate_vip(cl, service, &election, 0),
+					     evaluate_vip(cl, service, &election, 1)};
 
 		for (size_t i = 0; i < 2; i++)
 			if (explain_partial(cl, &evals[i], &evals[1 - i], why, fix))
@@ -323,12 +320,29 @@ static const char *node_without_speaker(const struct cluster *cl,
 	return NULL;
 }
 
+static void evaluate_speakers(struct cluster *cl, const struct cluster_service *service,
+			      struct evaluation *eval)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_election election;
+
+	cluster_elect(cl, service, false, a, &election);
+	for (size_t i = 0; i < cl->speakers.n; i++) {
+		const char *node = cl->speakers.items[i];
+		const struct announce_counts *counts = election.common.counts;
+
+		/* Do not blame a node that could not serve the Service anyway. */
+		if (!is_dead(cl, node) && (!service_is_local(service->svc) || !counts ||
+					   announce_host_of(counts, node)->n_serving > 0))
+			evaluate_speaker(cl, node, service, &election, eval);
+	}
+}
+
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
 	struct evaluation eval = {
 		.vips = service->svc->ingress, .rank = ARRAY_SIZE(reasons), .pool = ""};
-	size_t n = speakers_to_evaluate(cl);
 	bool local = service_is_local(service->svc);
 
 	if (cl->speakers.n == 0 && cl->health.n_starting > 0) {
@@ -352,15 +366,7 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 			    "the cause is unknown, because the configuration could not be read");
 		return !service->is_new;
 	}
-	/* Do not blame a node that could not serve the Service anyway. */
-	for (size_t i = 0; i < cl->speakers.n && n > 0; i++) {
-		const char *node = cl->speakers.items[i];
-
-		if (is_dead(cl, node) || (local && !cluster_has_endpoint(service, node)))
-			continue;
-		evaluate_speaker(cl, node, service, &eval);
-		n--;
-	}
+	evaluate_speakers(cl, service, &eval);
 	if (local && !*eval.pool && awaits_speaker(cl, service)) {
 		buf_add_str(why, "the speaker on the node of its pods is starting");
 		return false;

@@ -31,7 +31,8 @@ struct fact_watch_source {
 	struct fact_watch *w;
 	enum fact fact;
 	const struct fact_source *source;
-	struct kube_informer *informer;
+	struct kube_informer *informer; /* NULL if source->find_ns() names no namespace */
+	char *found_ns;                 /* the result of source->find_ns() */
 	bool changed;
 };
 
@@ -107,7 +108,7 @@ static void source_start(struct fact_watch_source *s)
 	struct kube_informer_spec spec = {
 		.sources = {{s->source->resource, kube_decode_json, .protobuf = true}},
 		.n_sources = 1,
-		.ns = fact_source_ns(s->source, s->w->facts.ns),
+		.ns = s->found_ns ?: fact_source_ns(s->source, s->w->facts.ns),
 		.name = s->source->name,
 		.field_selector = s->source->selector,
 		.label_selector = s->source->labels,
@@ -124,7 +125,25 @@ static void source_start(struct fact_watch_source *s)
 		spec.sources[spec.n_sources++] = (struct kube_source){
 			&kube_endpointslices_v1beta1, kube_decode_json, .protobuf = true};
 	s->changed = true;
-	s->informer = kube_informer_new(s->w->client, &spec);
+	if (!s->source->find_ns || s->found_ns)
+		s->informer = kube_informer_new(s->w->client, &spec);
+}
+
+/* Moves the informer if the other facts name another namespace for it. */
+static void source_follow(struct fact_watch_source *s)
+{
+	const char *ns = s->source->find_ns ? s->source->find_ns(&s->w->facts) : NULL;
+	struct fact_result *res = &s->w->facts.results[s->fact];
+
+	if (strcmp(ns ?: "", s->found_ns ?: "") == 0)
+		return;
+	s->informer = kube_informer_free(s->informer);
+	free(s->found_ns);
+	s->found_ns = ns ? xstrdup(ns) : NULL;
+	json_object_put(res->value);
+	free(res->error);
+	*res = (struct fact_result){0};
+	source_start(s);
 }
 
 static struct json_object *list_of(const struct kube_store *store)
@@ -253,7 +272,7 @@ static bool reconnect(struct fact_watch *w, struct err *err)
 static bool fact_watch_is_complete(const struct fact_watch *w)
 {
 	for (size_t i = 0; i < w->n_sources; i++)
-		if (!kube_informer_is_synced(w->sources[i].informer) &&
+		if (w->sources[i].informer && !kube_informer_is_synced(w->sources[i].informer) &&
 		    !kube_informer_error(w->sources[i].informer))
 			return false;
 	return w->lease_was_answered;
@@ -270,6 +289,9 @@ static const char *find_problem(const struct fact_watch *w)
 
 	for (size_t i = 0; i < w->n_sources; i++) {
 		const struct kube_informer *informer = w->sources[i].informer;
+
+		if (!informer)
+			continue;
 		const char *error = kube_informer_error(informer);
 
 		if (error && kube_informer_is_synced(informer))
@@ -289,6 +311,7 @@ static void update(struct fact_watch *w)
 	usec_t started_at = clock_now();
 	struct err err;
 
+	(void)fact_watch_facts(w); /* An informer that it starts delays the first update. */
 	free(w->problem);
 	w->problem = find_problem(w) ? xstrdup(find_problem(w)) : NULL;
 	if (w->problem && started_at - w->healthy_at > RECONNECT_AFTER)
@@ -318,8 +341,12 @@ static void on_tick(struct ev_loop *loop, ev_timer *t, int events)
 
 const struct facts *fact_watch_facts(struct fact_watch *w)
 {
-	for (size_t i = 0; i < w->n_sources; i++)
-		source_read(&w->sources[i]);
+	/* In enum fact, a fact comes after those that name its namespace. */
+	for (size_t i = 0; i < w->n_sources; i++) {
+		source_follow(&w->sources[i]);
+		if (w->sources[i].informer)
+			source_read(&w->sources[i]);
+	}
 	w->facts.now = clock_wall() + w->clock_offset;
 	return &w->facts;
 }
@@ -367,6 +394,8 @@ struct fact_watch *fact_watch_free(struct fact_watch *w)
 	ev_timer_stop(w->loop, &w->debounce);
 	ev_timer_stop(w->loop, &w->tick);
 	disconnect(w);
+	for (size_t i = 0; i < w->n_sources; i++)
+		free(w->sources[i].found_ns);
 	facts_fini(&w->facts);
 	free(w->problem);
 	free(w->server);

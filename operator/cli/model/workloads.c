@@ -53,6 +53,33 @@ bool workload_is_from_operator(json_object *o)
 	return json_find(json_at(o, "metadata", "ownerReferences"), "kind", "MetalLB");
 }
 
+json_object *workload_find_speakers(const struct facts *f)
+{
+	return workload_find_ours(f, FACT_DAEMONSETS) ?: workload_find_metallb(f, FACT_DAEMONSETS);
+}
+
+const char *workload_frr_k8s_namespace(const struct facts *f, json_object *speakers)
+{
+	const char *flag = workload_arg(speakers, "frrk8s-namespace");
+	const char *env = workload_env(speakers, "FRRK8S_NAMESPACE");
+
+	if (!strstr(workload_env(speakers, "METALLB_BGP_TYPE"), "frr-k8s"))
+		return NULL;
+	if (*flag)
+		return flag;
+	return *env ? env : f->ns;
+}
+
+/* Only some distributions of frr-k8s have the label. */
+bool workload_runs_frr_k8s(json_object *o)
+{
+	json_object *containers = workload_containers(o);
+
+	return json_is(json_at(o, "metadata", "labels"), "app.kubernetes.io/component",
+		       "frr-k8s") ||
+	       (json_find(containers, "name", "frr") && !json_find(containers, "name", "speaker"));
+}
+
 json_object *workload_find_frr_k8s(const struct facts *f)
 {
 	json_for_each (f->results[FACT_DAEMONSETS].value, o)

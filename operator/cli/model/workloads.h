@@ -75,6 +75,12 @@ json_object *workload_find_metallb_operator(const struct facts *f);
 /* Returns whether the MetalLB Operator has created the workload `o`, which may be NULL. */
 bool workload_is_from_operator(json_object *o);
 
+/* Returns our speaker DaemonSet, or else MetalLB's, or NULL. */
+json_object *workload_find_speakers(const struct facts *f);
+/* Returns the namespace of the frr-k8s that the speakers (may be NULL) use, or NULL if none. */
+const char *workload_frr_k8s_namespace(const struct facts *f, json_object *speakers);
+/* Returns whether the pod or DaemonSet is frr-k8s. MetalLB's speaker with an FRR sidecar is not. */
+bool workload_runs_frr_k8s(json_object *o);
 /* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */
 json_object *workload_find_frr_k8s(const struct facts *f);
 /* Returns the DaemonSet of frr-k8s from the Helm release of `speaker` (may be NULL), or NULL. */

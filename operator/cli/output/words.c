@@ -38,3 +38,19 @@ void words_wrap(const char *text, size_t indent, struct buf *out)
 {
 	words_wrap_hanging(text, indent, indent, out);
 }
+
+void words_add(struct buf *out, const char *const *names, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		buf_add_str(out, i ? ", " : "");
+		buf_add_str(out, names[i]);
+	}
+}
+
+char *words_join(const char *const *names, size_t n)
+{
+	struct buf out = {0};
+
+	words_add(&out, names, n);
+	return buf_steal(&out);
+}

@@ -1,34 +1,96 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Predicts which nodes announce each Service by running the speaker's decision logic for each node.
+ * Predicts which nodes announce a Service by running the speaker's decision logic for each node.
  */
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/cli/plan/predict.h"
+#include "operator/cli/plan/prediction.h"
 
-/* Records why `node` does not announce. `reasons` maps each message to a list of nodes. */
-static void add_reason(json_object *reasons, const char *why, const char *node)
+/* The state of one Service's prediction while it goes through the nodes. */
+struct predictor {
+	struct cluster *cl;
+	struct prediction *p;
+	struct announce_election election;
+	const char **winners;   /* the layer 2 owner of each IP, or NULL */
+	bool *announced;        /* for each IP */
+	struct multimap routes; /* session, or else peer -> struct route_number */
+	struct arena *arena;
+	struct buf text;
+};
+
+/* The position of a route in p->routes, whose address can change. */
+struct route_number {
+	size_t i;
+};
+
+/* ---- layer 2 ---- */
+
+/* Returns the node that most recently reported owning the VIP and is still eligible, or NULL. */
+static const char *current_owner(const struct cluster_service *service,
+				 const struct announce_l2_ip *ip)
 {
-	json_append(json_child(reasons, why, "[]"), "%s", node);
-}
+	const struct service_status *newest = NULL;
 
-static void add_l2(const struct announce_decision *d, const char *node, json_object *list,
-		   bool *announced)
-{
-	char buf[IP_STR_MAX];
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
 
-	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		const struct announce_l2_ip *ip = &d->l2.ips[i];
-
-		if (!announce_l2_responds(ip))
-			continue;
-		announced[i] = true;
-		json_append(list, "{'address':%s, 'node':%s, 'interfaces':%p}",
-			    ip_format(&ip->ip, buf), node,
-			    ip->all_interfaces ? json_new("'all'") : json_strings(&ip->interfaces));
+		for (size_t k = 0; status->obj.kind == API_SERVICEL2STATUS && k < ip->n_candidates;
+		     k++)
+			if (strcmp(ip->candidates[k].node, status->node) == 0 &&
+			    (!newest || status->obj.meta.created >= newest->obj.meta.created))
+				newest = status;
 	}
+	return newest ? newest->node : NULL;
 }
+
+/*
+ * Speakers do not preempt, so a VIP's current owner takes precedence over the election winner.
+ * Returns whether each VIP with a candidate has an owner or is shared, which needs no ranking.
+ */
+static bool find_winners(struct predictor *pr, bool rank)
+{
+	struct announce_decision d;
+	bool is_known = true;
+
+	cluster_elect(pr->cl, pr->p->service, rank, pr->arena, &pr->election);
+	cluster_decide(pr->cl, "", &pr->election, pr->arena, &d);
+	for (size_t i = 0; i < d.l2.n_ips; i++) {
+		const struct shared_owner *shared =
+			cluster_shared_owner(pr->cl, pr->p->addresses.items[i]);
+		const char *owner = current_owner(pr->p->service, &d.l2.ips[i]);
+
+		pr->winners[i] = owner ?: shared ? shared->winner : d.l2.ips[i].winner;
+		is_known &= owner || shared || !d.l2.ips[i].winner;
+		pr->p->is_elected_together &= !shared || shared->has_common_node;
+	}
+	return is_known;
+}
+
+/* Applies the winners to the node's decision, and adds the VIPs that the node owns. */
+static void add_layer2(struct predictor *pr, const char *node, struct arena *a,
+		       struct announce_l2 *l2)
+{
+	if (l2->n_ips == 0)
+		return;
+	struct announce_l2_ip *ips = arena_memdup(a, l2->ips, l2->n_ips * sizeof(*ips));
+
+	for (size_t i = 0; i < l2->n_ips; i++) {
+		struct predicted_owner owner = {pr->p->addresses.items[i], node};
+
+		announce_l2_set_winner(&ips[i], pr->winners[i], node);
+		if (!announce_l2_responds(&ips[i]))
+			continue;
+		pr->announced[i] = true;
+		if (!ips[i].all_interfaces)
+			owner.interfaces = strs_copy(pr->cl->arena, &ips[i].interfaces);
+		prediction_add_owner(pr->p, owner);
+	}
+	l2->ips = ips;
+	l2->reason = announce_l2_combined_reason(l2);
+}
+
+/* ---- BGP ---- */
 
 /* Describes a session with the values of one node. The caller frees the text. */
 static char *session_text(const struct config_peer *peer)
@@ -52,248 +114,213 @@ static char *session_text(const struct config_peer *peer)
 	return buf_steal(&b);
 }
 
-static json_object *path_json(const struct announce_path *p, const struct config_peer *peer)
+/* Adds a route that `node` sends. Identical routes from several nodes share one entry. */
+static void add_route(struct predictor *pr, const struct announce_path *path,
+		      const struct config_peer *peer, const char *node)
 {
 	_cleanup_free_ char *session = config_peer_is_per_node(peer) ? session_text(peer) : NULL;
-	char buf[PREFIX_STR_MAX];
-	json_object *o = json_new("{'prefix':%s, 'peer':%s, 'session'?:%s}",
-				  prefix_format(&p->prefix, buf), peer->name, session);
-	struct route_attrs sent = p->attrs;
+	struct multimap_list known = multimap_find(&pr->routes, session ?: peer->name);
+	struct predicted_route new = {peer->name, .prefix = path->prefix, .attrs = path->attrs};
 
 	if (config_peer_is_internal(peer))
-		sent.as_path_prepend = 0;
+		new.attrs.as_path_prepend = 0;
 	else
-		sent.local_pref = 0;
-	route_attrs_add_json(&sent, o);
-	return o;
-}
+		new.attrs.local_pref = 0;
+	for (size_t i = 0; i < known.n; i++) {
+		struct predicted_route *r =
+			&pr->p->routes[((const struct route_number *)known.items[i])->i];
 
-/*
- * Adds a route that `node` advertises to `list`. Takes ownership of `route`. Identical routes from
- * several nodes are merged into one entry.
- */
-static void add_route(json_object *list, json_object *route, const char *node)
-{
-	json_object *nodes = NULL;
-
-	json_for_each (list, known) {
-		json_object_object_get_ex(known, "nodes", &nodes);
-		json_set(route, "{'nodes':%p}", json_object_get(nodes));
-		if (json_object_equal(known, route)) {
-			json_append(nodes, "%s", node);
-			json_object_put(route);
+		if (strcmp(r->peer, new.peer) == 0 && prefix_cmp(&r->prefix, &new.prefix) == 0 &&
+		    route_attrs_cmp(&r->attrs, &new.attrs) == 0) {
+			name_list_add(&r->nodes, node);
 			return;
 		}
 	}
-	json_set(route, "{'nodes':[%s]}", node);
-	json_append(list, "%p", route);
+	new.session = arena_strdup(pr->cl->arena, session);
+	new.attrs = route_attrs_copy(&new.attrs, pr->cl->arena);
+	multimap_add(&pr->routes, session ?: peer->name,
+		     arena_memdup(pr->arena, &(struct route_number){pr->p->n_routes},
+				  sizeof(struct route_number)));
+	name_list_add(&prediction_add_route(pr->p, new)->nodes, node);
 }
 
-static void add_family_reason(json_object *reasons, const struct prefix *prefix, const char *peer,
-			      const char *node)
+/* Adds the routes that a session carries. Returns whether the advertisements select its peer. */
+static bool add_session(struct predictor *pr, const struct cluster_session *s, struct arena *a,
+			const struct announce_decision *d)
 {
-	char buf[PREFIX_STR_MAX];
-	_cleanup_free_ char *why = xasprintf("%s is not sent to %s: the BGPPeer has an address of "
-					     "the other family and no spec.dualStackAddressFamily",
-					     prefix_format(prefix, buf), peer);
-
-	add_reason(reasons, why, node);
-}
-
-/*
- * Adds the node's routes to "bgp" or "peerErrors" in `out`, and sets announced[i] for each IP that
- * a route covers.
- */
-static void add_bgp(const struct cluster *cl, struct arena *a, const struct announce_decision *d,
-		    const struct node *node, json_object *out, json_object *reasons,
-		    bool *announced)
-{
-	bool has_peer = false;
 	const struct announce_route **routes = arena_calloc(a, d->bgp.n_routes, sizeof(*routes));
+	char prefix[PREFIX_STR_MAX];
+	struct config_peer resolved;
+	struct err err;
+	size_t n;
 
 	for (size_t i = 0; i < d->bgp.n_routes; i++)
 		routes[i] = &d->bgp.routes[i];
-	for (size_t i = 0; i < cl->config->n_peers; i++) {
-		const struct config_peer *peer = &cl->config->peers[i];
-		const struct announce_path *paths;
-		struct config_peer resolved;
-		struct err err;
-		size_t n;
+	const struct announce_path *paths =
+		announce_paths_build(routes, d->bgp.n_routes, s->peer, a, &n);
 
-		if (!announce_peer_selects_node(peer, &node->obj.meta.labels))
+	if (n > 0 && !cluster_resolve_peer(pr->cl, s->config, s->node, &resolved, &err)) {
+		err_wrap(&err, "BGPPeer %s", s->peer);
+		prediction_add_reason(&pr->p->peer_errors, err.msg, s->node);
+		return true;
+	}
+	for (size_t i = 0; i < n; i++) {
+		if (!config_peer_has_family(&resolved, &paths[i].prefix.ip)) {
+			prediction_add_reason(
+				&pr->p->bgp_reasons,
+				arena_printf(
+					a,
+					"%s is not sent to %s: the BGPPeer has an address of the "
+					"other family and no spec.dualStackAddressFamily",
+					prefix_format(&paths[i].prefix, prefix), s->peer),
+				s->node);
 			continue;
-		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, a, &n);
-		has_peer |= n > 0;
-		if (n > 0 &&
-		    !cluster_resolve_peer(cl, peer, node->obj.meta.name, &resolved, &err)) {
-			err_wrap(&err, "BGPPeer %s", peer->name);
-			add_reason(json_child(out, "peerErrors", "{}"), err.msg,
-				   node->obj.meta.name);
-			continue;
 		}
-		for (size_t j = 0; j < n; j++) {
-			if (!config_peer_has_family(&resolved, &paths[j].prefix.ip)) {
-				add_family_reason(reasons, &paths[j].prefix, peer->name,
-						  node->obj.meta.name);
-				continue;
-			}
-			add_route(kube_json_get(out, "bgp"), path_json(&paths[j], &resolved),
-				  node->obj.meta.name);
-			for (size_t k = 0; k < d->n_ips; k++)
-				announced[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
-		}
+		add_route(pr, &paths[i], &resolved, s->node);
+		for (size_t k = 0; k < d->n_ips; k++)
+			pr->announced[k] |= prefix_contains(&paths[i].prefix, &d->ips[k]);
 	}
-	if (d->bgp.n_routes > 0 && !has_peer)
-		add_reason(reasons,
-			   "its BGPAdvertisements select no BGPPeer that runs on this node",
-			   node->obj.meta.name);
+	return n > 0;
 }
 
-/* Returns the "namespace/name" of each other Service that shares an IP with `service`. */
-static json_object *sharers_json(struct cluster *cl, const struct cluster_service *service)
+static void add_bgp(struct predictor *pr, const char *node, struct arena *a,
+		    const struct announce_decision *d)
 {
-	const struct strs *ingress = &service->svc->ingress;
-	_cleanup_(table_fini) struct table seen = {0};
-	json_object *names = json_new("[]");
-
-	for (size_t i = 0; i < ingress->n; i++) {
-		struct multimap_list list = cluster_sharers(cl, ingress->items[i]);
-
-		for (size_t j = 0; *ingress->items[i] && j < list.n; j++) {
-			const struct cluster_service *other = list.items[j];
-
-			if (other != service && !table_set(&seen, other->key, cl))
-				json_append(names, "%s", other->key);
-		}
-	}
-	return names;
-}
-
-/* Returns the node that most recently reported owning the VIP and is still eligible, or NULL. */
-static const char *current_owner(const struct cluster_service *service,
-				 const struct announce_l2_ip *ip)
-{
-	const struct service_status *newest = NULL;
-
-	for (size_t i = 0; i < service->n_announcements; i++) {
-		const struct service_status *status = service->announcements[i].status;
-
-		for (size_t k = 0; status->obj.kind == API_SERVICEL2STATUS && k < ip->n_candidates;
-		     k++)
-			if (strcmp(ip->candidates[k].node, status->node) == 0 &&
-			    (!newest || status->obj.meta.created >= newest->obj.meta.created))
-				newest = status;
-	}
-	return newest ? newest->node : NULL;
-}
-
-/* Speakers do not preempt, so a VIP's current owner takes precedence over the election winner. */
-static void keep_owners(const struct cluster_service *service, const char *node, struct arena *a,
-			struct announce_l2 *l2)
-{
-	if (l2->n_ips == 0)
+	if (d->bgp.n_routes == 0)
 		return;
-	struct announce_l2_ip *ips = arena_memdup(a, l2->ips, l2->n_ips * sizeof(*ips));
+	struct multimap_list sessions = multimap_find(&pr->cl->sessions_by_node, node);
+	bool has_peer = false;
 
-	for (size_t i = 0; i < l2->n_ips; i++) {
-		const char *owner = current_owner(service, &ips[i]);
-
-		if (owner)
-			announce_l2_set_winner(&ips[i], owner, node);
-	}
-	l2->ips = ips;
-	l2->reason = announce_l2_combined_reason(l2);
+	for (size_t i = 0; i < sessions.n; i++)
+		if (((const struct cluster_session *)sessions.items[i])->config)
+			has_peer |= add_session(pr, sessions.items[i], a, d);
+	if (!has_peer)
+		prediction_add_reason(
+			&pr->p->bgp_reasons,
+			"its BGPAdvertisements select no BGPPeer that runs on this node", node);
 }
 
-/* ---- predicting one Service's announcements on all nodes ---- */
+/* ---- all nodes ---- */
 
-struct protocol_reasons {
-	json_object *l2, *bgp;
-};
-
-static void add_reasons(const struct announce_decision *d, const char *node,
-			struct protocol_reasons *r)
+static void add_node(struct predictor *pr, const char *node)
 {
-	json_object *const to[] = {[ANNOUNCE_LAYER2] = r->l2, [ANNOUNCE_BGP] = r->bgp};
-	struct buf why = {0};
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct table *const reasons[] = {
+		[ANNOUNCE_LAYER2] = &pr->p->layer2_reasons, [ANNOUNCE_BGP] = &pr->p->bgp_reasons};
+	bool has_speaker = cluster_has_speaker(pr->cl, node);
+	struct announce_decision d;
 
-	for (size_t i = 0; i < ARRAY_SIZE(to); i++) {
-		buf_clear(&why);
-		announce_explain_missing(d, (enum announce_protocol)i, &why);
-		if (why.len > 0)
-			add_reason(to[i], buf_str(&why), node);
+	if (has_speaker) {
+		cluster_decide(pr->cl, node, &pr->election, a, &d);
+		add_layer2(pr, node, a, &d.l2);
+		add_bgp(pr, node, a, &d);
 	}
-	buf_fini(&why);
+	for (size_t i = 0; i < ARRAY_SIZE(reasons); i++) {
+		buf_clear(&pr->text);
+		if (has_speaker)
+			announce_explain_missing(&d, (enum announce_protocol)i, &pr->text);
+		else
+			buf_add_str(&pr->text, "the node has no Ready speaker");
+		if (pr->text.len > 0)
+			prediction_add_reason(reasons[i], buf_str(&pr->text), node);
+	}
 }
 
-/* Lists the IPs whose pool has a return gateway in out.returnPaths. */
-static void add_return_paths(const struct config *cfg, const struct strs *ingress, json_object *out)
+/* Returns whether the first winner announces all IPs, and no node can announce any with BGP. */
+static bool has_only_one_owner(struct predictor *pr)
 {
+	struct announce_decision d;
+
+	if (pr->p->addresses.n == 0 || !pr->winners[0])
+		return false;
+	cluster_decide(pr->cl, pr->winners[0], &pr->election, pr->arena, &d);
+	for (size_t i = 0; i < d.n_ips; i++) {
+		struct announce_l2_ip ip = d.l2.ips[i];
+
+		announce_l2_set_winner(&ip, pr->winners[i], pr->winners[0]);
+		if (!announce_l2_responds(&ip) || d.pools[i]->n_bgpadvs > 0)
+			return false;
+	}
+	return true;
+}
+
+/* Without a BGPAdvertisement, the owner's reason for BGP is that of every speaker. */
+static void add_only_owner(struct predictor *pr)
+{
+	add_node(pr, pr->winners[0]);
+	table_for_each (&pr->p->bgp_reasons, e) {
+		struct name_list *nodes = e->value;
+
+		nodes->n = 0;
+		for (size_t i = 0; i < pr->cl->speakers.n; i++)
+			name_list_add(nodes, pr->cl->speakers.items[i]);
+	}
+}
+
+/* Returns the IP's return gateways as text, or NULL if its pool has none. */
+static const char *return_gateways(const struct cluster *cl, const char *vip)
+{
+	struct config_gateways gateways = {0};
+	const char *list = NULL;
 	char text[IP_STR_MAX];
 	struct ip ip;
 
-	for (size_t i = 0; i < ingress->n; i++) {
-		if (!ip_parse(ingress->items[i], &ip))
-			continue;
-		struct config_gateways gateways = config_return_gateways(cfg, &ip);
-		_cleanup_(buf_fini) struct buf list = {0};
-
-		for (size_t k = 0; k < gateways.n; k++)
-			buf_printf(&list, "%s%s", k ? " or " : "",
-				   ip_format(&gateways.ips[k], text));
-		if (gateways.n > 0)
-			json_append(json_child(out, "returnPaths", "[]"),
-				    "{'address':%s, 'gateway':%s}", ingress->items[i],
-				    buf_str(&list));
-	}
-}
-
-/* Returns the IPs that no node announces. */
-static json_object *unannounced_json(const struct strs *ingress, const bool *announced)
-{
-	json_object *list = json_new("[]");
-
-	for (size_t i = 0; i < ingress->n; i++)
-		if (!announced[i] && *ingress->items[i])
-			json_append(list, "%s", ingress->items[i]);
+	if (ip_parse(vip, &ip))
+		gateways = config_return_gateways(cl->config, &ip);
+	for (size_t i = 0; i < gateways.n; i++)
+		list = arena_printf(cl->arena, "%s%s%s", list ?: "", list ? " or " : "",
+				    ip_format(&gateways.ips[i], text));
 	return list;
 }
 
-void plan_announce(struct cluster *cl, const struct cluster_service *service, json_object *out)
+static void add_sharers(struct prediction *p, struct cluster *cl)
 {
-	static const char no_speaker[] = "the node has no Ready speaker";
-	_cleanup_(json_putp) json_object *others = sharers_json(cl, service);
-	json_object *l2 = json_new("[]"), *bgp = json_new("[]");
-	struct protocol_reasons reasons = {json_new("{}"), json_new("{}")};
-	const struct strs *ingress = &service->svc->ingress;
-	bool has_common_node = true,
-	     *announced = arena_calloc(cl->arena, ingress->n, sizeof(*announced));
+	for (size_t i = 0; i < p->addresses.n; i++) {
+		struct multimap_list list = cluster_sharers(cl, p->addresses.items[i]);
 
-	json_set(out, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", l2,
-		 reasons.l2, bgp, reasons.bgp);
-	for (size_t i = 0; i < cl->n_nodes; i++) {
-		_cleanup_(arena_freep) struct arena *a = arena_new();
-		const char *node = cl->nodes[i]->obj.meta.name;
-		struct announce_decision d;
+		for (size_t j = 0; *p->addresses.items[i] && j < list.n; j++) {
+			const struct cluster_service *other = list.items[j];
+			bool is_listed = other == p->service;
 
-		if (!cluster_has_speaker(cl, node)) {
-			add_reason(reasons.l2, no_speaker, node);
-			add_reason(reasons.bgp, no_speaker, node);
-			continue;
+			for (size_t k = 0; k < i; k++)
+				is_listed |=
+					strs_contains(&other->svc->ingress, p->addresses.items[k]);
+			if (!is_listed)
+				name_list_add(&p->shares_with, other->key);
 		}
-		has_common_node &= cluster_elect(cl, node, service, a, &d);
-		keep_owners(service, node, a, &d.l2);
-		add_l2(&d, node, l2, announced);
-		add_bgp(cl, a, &d, cl->nodes[i], out, reasons.bgp, announced);
-		add_reasons(&d, node, &reasons);
 	}
-	bool retained = cluster_add_retained(cl, service, out);
+}
 
-	json_set(out, "{'unannounced':%p}",
-		 retained ? json_new("[]") : unannounced_json(ingress, announced));
-	add_return_paths(cl->config, ingress, out);
-	if (json_count(others) == 0)
-		return;
-	json_set(out, "{'sharesWith':%p, 'electedTogether':%p}", json_object_get(others),
-		 json_boolean(has_common_node));
+void prediction_announce(struct prediction *p, struct cluster *cl, enum prediction_detail detail)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	size_t n = p->addresses.n;
+	struct predictor pr = {.cl = cl,
+			       .p = p,
+			       .winners = arena_calloc(a, n, sizeof(*pr.winners)),
+			       .announced = arena_calloc(a, n, sizeof(*pr.announced)),
+			       .arena = a};
+	const char **unannounced = arena_calloc(cl->arena, n, sizeof(*unannounced));
+
+	p->has_announcements = p->is_elected_together = true;
+	if (!find_winners(&pr, false))
+		find_winners(&pr, true);
+	if (detail == PREDICT_BRIEFLY && has_only_one_owner(&pr)) {
+		add_only_owner(&pr);
+	} else {
+		for (size_t i = 0; i < cl->n_nodes; i++)
+			add_node(&pr, cl->nodes[i]->obj.meta.name);
+	}
+	multimap_fini(&pr.routes);
+	buf_fini(&pr.text);
+	bool has_previous = prediction_add_previous(p, cl);
+
+	p->unannounced.items = unannounced;
+	p->gateways = arena_calloc(cl->arena, n, sizeof(*p->gateways));
+	for (size_t i = 0; i < n; i++) {
+		if (!has_previous && !pr.announced[i] && *p->addresses.items[i])
+			unannounced[p->unannounced.n++] = p->addresses.items[i];
+		p->gateways[i] = return_gateways(cl, p->addresses.items[i]);
+	}
+	add_sharers(p, cl);
 }

@@ -4,113 +4,136 @@
  * prints how they differ from the prediction for the manifests in DIR.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/plan/text.h"
 
-static void print_service(json_object *svc)
+static void print_service(const struct prediction *p)
 {
-	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
-	json_object *routes = kube_json_get(svc, "bgp"), *l2 = kube_json_get(svc, "layer2");
-	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
-	_cleanup_free_ char *name =
-		kube_key(kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
+	_cleanup_free_ char *addresses = words_join(p->addresses.items, p->addresses.n);
+	_cleanup_free_ char *layer2 = plan_layer2_text(p);
 
-	terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", name,
-				 *addresses ? addresses : "<none>",
-				 *kube_json_str(svc, "pool") ? kube_json_str(svc, "pool") : "-");
-	if (*kube_json_str(svc, "reason"))
-		terminal_printf(stdout, "    pending: %s\n", kube_json_str(svc, "reason"));
+	terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", p->service->key,
+				 *addresses ? addresses : "<none>", *p->pool ? p->pool : "-");
+	if (p->reason)
+		terminal_printf(stdout, "    pending: %s\n", p->reason);
 	if (!*addresses)
 		return;
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
-	json_for_each (routes, entry) {
-		_cleanup_free_ char *route = plan_route_text(entry);
-
-		terminal_printf(stdout, "    bgp: %s\n", route);
-	}
-	plan_print_peer_errors(svc);
-	plan_print_group(svc);
-	plan_print_return_paths(svc);
-	plan_print_partial(svc);
-	if (json_count(l2) == 0 || plan_is_partial(svc))
-		plan_print_reasons("no layer 2", kube_json_get(svc, "layer2Reasons"));
-	if (json_count(routes) == 0 || plan_is_partial(svc))
-		plan_print_reasons("no bgp", kube_json_get(svc, "bgpReasons"));
+	plan_print_routes(p);
+	plan_print_group(p);
+	plan_print_return_paths(p);
+	plan_print_partial(p);
+	if (p->n_owners == 0 || prediction_is_partial(p))
+		plan_print_reasons("no layer 2", &p->layer2_reasons);
+	if (p->n_routes == 0 || prediction_is_partial(p))
+		plan_print_reasons("no bgp", &p->bgp_reasons);
 }
 
-static void print_plan(json_object *plan)
+static void show_plan(struct cluster *cl, struct prediction *list, enum output output)
 {
-	plan_print_findings(stdout, kube_json_get(plan, "findings"), true);
-	terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
-	json_for_each (kube_json_get(plan, "services"), service)
-		print_service(service);
+	_cleanup_(json_putp) json_object *report =
+		json_new("{'services':[], 'findings':%p}", json_object_get(cl->docs.findings));
+
+	if (output == OUTPUT_TEXT) {
+		plan_print_findings(stdout, cl->docs.findings, true);
+		terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES",
+					 "POOL");
+	}
+	for (size_t i = 0; i < cl->n_services; i++) {
+		prediction_announce(&list[i], cl,
+				    output == OUTPUT_TEXT ? PREDICT_BRIEFLY : PREDICT_ALL_REASONS);
+		if (output == OUTPUT_TEXT)
+			print_service(&list[i]);
+		else
+			json_append(kube_json_get(report, "services"), "%p",
+				    prediction_json(&list[i]));
+		prediction_fini(&list[i]);
+	}
+	if (output != OUTPUT_TEXT)
+		cli_print(report, output);
 }
 
 /* ---- comparing two predictions (--before) ---- */
 
-/* Records the Service's IPs and announcements as the `side` ("before" or "after") of changes. */
-static void add_side(json_object *changes, json_object *svc, const char *side)
+enum side { BEFORE, AFTER };
+static const char *const aspects[] = {"addresses", "layer2", "bgp"};
+
+/* One Service in both predictions. A text is NULL if the Service is absent from that side. */
+struct difference {
+	char *texts[2][ARRAY_SIZE(aspects)];
+};
+
+/* Describes the Services in `differences`, which maps "namespace/name" to struct difference. */
+static void describe_side(struct table *differences, struct cluster *cl, struct prediction *list,
+			  enum side side)
 {
-	static const char *const names[] = {"addresses", "layer2", "bgp"};
-	const char *ns = kube_json_str(svc, "namespace"), *name = kube_json_str(svc, "name");
-	struct buf bgp = {0};
+	for (size_t i = 0; i < cl->n_services; i++) {
+		struct prediction *p = &list[i];
+		struct difference *d = table_ensure(differences, p->service->key, sizeof(*d));
+		struct buf bgp = {0};
 
-	json_for_each (kube_json_get(svc, "bgp"), entry) {
-		_cleanup_free_ char *route = plan_route_text(entry);
+		prediction_announce(p, cl, PREDICT_BRIEFLY);
+		for (size_t k = 0; k < p->n_routes; k++) {
+			_cleanup_free_ char *route = plan_route_text(&p->routes[k]);
 
-		buf_printf(&bgp, "%s%s", bgp.len ? "; " : "", route);
-	}
-	char *texts[] = {json_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
-			 buf_steal(&bgp)};
-
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-		_cleanup_free_ char *key = xasprintf("%s/%s/%s", ns, name, names[i]);
-
-		if (!kube_json_get(changes, key))
-			json_set(changes,
-				 "{%s:{'namespace':%s, 'name':%s, 'what':%s, 'before':'', "
-				 "'after':''}}",
-				 key, ns, name, names[i]);
-		json_set(kube_json_get(changes, key), "{%s:%s}", side, texts[i]);
-		free(texts[i]);
+			buf_printf(&bgp, "%s%s", k ? "; " : "", route);
+		}
+		d->texts[side][0] = words_join(p->addresses.items, p->addresses.n);
+		d->texts[side][1] = plan_layer2_text(p);
+		d->texts[side][2] = buf_steal(&bgp);
+		prediction_fini(p);
 	}
 }
 
-static json_object *changes_of(json_object *before, json_object *after)
+static void differences_fini(struct table *differences)
 {
-	_cleanup_(json_putp) json_object *all = json_new("{}");
-	json_object *list = json_new("[]");
-
-	json_for_each (kube_json_get(after, "services"), svc)
-		add_side(all, svc, "after");
-	json_for_each (kube_json_get(before, "services"), svc)
-		add_side(all, svc, "before");
-	json_object_object_foreach(all, key, change)
-	{
-		(void)key;
-		if (!json_is(change, "before", kube_json_str(change, "after")))
-			json_append(list, "%p", json_object_get(change));
-	}
-	return list;
+	table_for_each (differences, e)
+		for (size_t i = 0; i < ARRAY_SIZE(aspects); i++) {
+			free(((struct difference *)e->value)->texts[BEFORE][i]);
+			free(((struct difference *)e->value)->texts[AFTER][i]);
+		}
+	table_fini(differences);
 }
 
-static void print_changes(json_object *list)
+/* Prints the changes, and returns whether there are any. */
+static bool show_changes(const struct table *differences, enum output output)
 {
-	if (json_count(list) == 0)
+	_cleanup_(json_putp) json_object *list = json_new("[]");
+
+	table_for_each (differences, e) {
+		const struct difference *d = e->value;
+		_cleanup_free_ char *key = xstrdup(e->key);
+		const char *ns, *name;
+
+		kube_key_split(key, &ns, &name);
+		for (size_t i = 0; i < ARRAY_SIZE(aspects); i++) {
+			const char *before = d->texts[BEFORE][i] ?: "";
+			const char *after = d->texts[AFTER][i] ?: "";
+
+			if (strcmp(before, after) == 0)
+				continue;
+			json_append(
+				list,
+				"{'namespace':%s, 'name':%s, 'what':%s, 'before':%s, 'after':%s}",
+				ns, name, aspects[i], before, after);
+			if (output == OUTPUT_TEXT)
+				terminal_printf(stdout, "%s: %s: %s -> %s\n", e->key, aspects[i],
+						*before ? before : "none", *after ? after : "none");
+		}
+	}
+	if (output != OUTPUT_TEXT)
+		cli_print(list, output);
+	else if (json_count(list) == 0)
 		terminal_printf(stdout, "no change\n");
-	json_for_each (list, c) {
-		const char *before = kube_json_str(c, "before"), *after = kube_json_str(c, "after");
-
-		terminal_printf(stdout, "%s/%s: %s: %s -> %s\n", kube_json_str(c, "namespace"),
-				kube_json_str(c, "name"), kube_json_str(c, "what"),
-				*before ? before : "none", *after ? after : "none");
-	}
+	return json_count(list) > 0;
 }
 
 /* ---- the command ---- */
@@ -127,9 +150,34 @@ static void history_load(const struct facts *f, const struct cli_options *opt,
 	cluster_free(cluster_build(f, &docs, opt));
 }
 
-static json_object *load(const struct cli_options *opt, char *const *paths, size_t n, bool current,
-			 struct config_history *history)
+/* What a run keeps from the prediction for --before. */
+struct comparison {
+	struct config_history history;
+	struct table differences; /* see describe_side() */
+};
+
+/* Shows the prediction, or its changes, and returns the exit status. */
+static int show(const struct cli_options *opt, struct cluster *cl, struct comparison *c)
 {
+	struct prediction *list = plan_predict(cl, clock_wall());
+	bool has_changes = false;
+
+	if (opt->before) {
+		describe_side(&c->differences, cl, list, AFTER);
+		plan_print_findings(opt->output == OUTPUT_TEXT ? stdout : stderr, cl->docs.findings,
+				    false);
+		has_changes = show_changes(&c->differences, opt->output);
+	} else {
+		show_plan(cl, list, opt->output);
+	}
+	return has_changes || plan_has_errors(cl->docs.findings);
+}
+
+/* Loads and predicts one side, and shows the result if it is `current`. Returns the exit status. */
+static int run(const struct cli_options *opt, char *const *paths, size_t n, bool current,
+	       struct comparison *c)
+{
+	struct config_history *history = &c->history;
 	_cleanup_(facts_fini) struct facts facts = {.ns = opt->ns};
 	_cleanup_(docs_fini) struct docs docs = {0};
 	struct err err;
@@ -146,60 +194,33 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 	docs_init(&docs, f);
 	if (!ok || !docs_load(&docs, paths, n, &err)) {
 		terminal_fail(err.msg);
-		return NULL;
+		return 2;
 	}
 	if (current && opt->cluster)
 		history_load(f, opt, history);
 	docs.history = history;
 	struct cluster *cl = cluster_build(f, &docs, opt);
-	json_object *plan = plan_build(cl, NULL, clock_wall());
+	int rc = 0;
 
+	if (current)
+		rc = show(opt, cl, c);
+	else
+		describe_side(&c->differences, cl, plan_predict(cl, clock_wall()), BEFORE);
 	cluster_free(cl);
-	return plan;
-}
-
-static int show_changes(const struct cli_options *opt, json_object *before, json_object *plan)
-{
-	json_object *changes = changes_of(before, plan);
-	bool any = json_count(changes) > 0;
-
-	if (opt->output == OUTPUT_TEXT) {
-		plan_print_findings(stdout, kube_json_get(plan, "findings"), false);
-		print_changes(changes);
-	} else {
-		plan_print_findings(stderr, kube_json_get(plan, "findings"), false);
-		cli_print(changes, opt->output);
-	}
-	json_object_put(changes);
-	return any;
+	return rc;
 }
 
 int cli_plan(const struct cli_options *opt)
 {
-	_cleanup_(config_history_fini) struct config_history history = {0};
-	char *before_path = (char *)(uintptr_t)opt->before;
-	_cleanup_(json_putp) json_object *before =
-		before_path ? load(opt, &before_path, 1, false, &history) : NULL;
+	struct comparison c = {0};
+	char *before = (char *)(uintptr_t)opt->before;
+	int rc = before ? run(opt, &before, 1, false, &c) : 0;
 
-	if (before_path && !before)
-		return 2;
-	/*
-	 * Objects in files override the cluster's objects, to preview the effect of applying the
-	 * files.
+	/* Objects in files override the cluster's objects, to preview the effect of applying them.
 	 */
-	json_object *plan = load(opt, opt->paths, opt->n_paths, true, &history);
-	int rc = 0;
-
-	if (!plan)
-		return 2;
-	if (opt->before)
-		rc = show_changes(opt, before, plan);
-	else if (opt->output == OUTPUT_TEXT)
-		print_plan(plan);
-	else
-		cli_print(plan, opt->output);
-	if (rc == 0 && plan_has_errors(kube_json_get(plan, "findings")))
-		rc = 1;
-	json_object_put(plan);
+	if (rc == 0)
+		rc = run(opt, opt->paths, opt->n_paths, true, &c);
+	differences_fini(&c.differences);
+	config_history_fini(&c.history);
 	return rc;
 }

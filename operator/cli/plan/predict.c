@@ -91,7 +91,7 @@ static const char *failure(const struct assigner_result *r)
 
 /* Returns a copy of the Service with its allocated IPs, and describes the allocation in `out`. */
 static struct service *as_allocated(struct arena *a, const struct service *svc,
-				    const struct assigner_result *r, json_object *out)
+				    const struct assigner_result *r, struct prediction *out)
 {
 	struct service *next = arena_memdup(a, svc, sizeof(*svc));
 	const char **ips = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*ips));
@@ -108,15 +108,14 @@ static struct service *as_allocated(struct arena *a, const struct service *svc,
 		next->ingress_json = (struct strs){0};
 		next->ingress_proxied = false;
 	}
-	json_set(out, "{'addresses':%p}", json_strings(&next->ingress));
-	if (svc->external_ips.n > 0)
-		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
-	json_set(out, "{'pool':%s, 'reason'?:%s}", r->pool, failure(r));
+	out->addresses = next->ingress;
+	out->pool = arena_strdup(a, r->pool ?: "");
+	out->reason = *failure(r) ? arena_strdup(a, failure(r)) : NULL;
 	return next;
 }
 
 /* Allocates the IPs of all Services, and describes cl->services[i] in item i of `list`. */
-static void allocate(struct cluster *cl, usec_t wall, json_object *list)
+static void allocate(struct cluster *cl, usec_t wall, struct prediction *list)
 {
 	struct assigner *as = assigner_new(cl->settings.lb_class);
 	struct network_ips network = {0};
@@ -133,8 +132,7 @@ static void allocate(struct cluster *cl, usec_t wall, json_object *list)
 
 		assigner_reconcile(as, *svc, wall, &r);
 		if (ours) {
-			ours->svc = as_allocated(cl->arena, *svc, &r,
-						 json_item(list, (size_t)(ours - cl->services)));
+			ours->svc = as_allocated(cl->arena, *svc, &r, &list[ours - cl->services]);
 			assigner_observe(as, ours->svc, wall);
 		}
 		assigner_result_fini(&r);
@@ -156,33 +154,18 @@ static void report_unusable(struct cluster *cl, const struct cluster_service *se
 	}
 }
 
-json_object *plan_build(struct cluster *cl, const struct cluster_service *only, usec_t wall)
+struct prediction *plan_predict(struct cluster *cl, usec_t wall)
 {
-	_cleanup_(json_putp) json_object *all = json_new("[]");
-	json_object *list = json_new("[]");
+	struct prediction *list = arena_calloc(cl->arena, cl->n_services, sizeof(*list));
 
 	notes_find(cl);
 	if (!cl->f->results[FACT_SERVICES].value && cl->lists.n[API_SERVICE] > 0)
 		note_assumptions(cl);
-	for (size_t i = 0; i < cl->n_services; i++)
-		json_append(all, "{'namespace':%s, 'name':%s}",
-			    cl->services[i].svc->obj.meta.namespace,
-			    cl->services[i].svc->obj.meta.name);
-	/* Announcements depend on which Services share an IP. */
-	allocate(cl, wall, all);
+	allocate(cl, wall, list);
+	cluster_forget_sharing(cl);
 	for (size_t i = 0; i < cl->n_services; i++) {
-		if (only && only != &cl->services[i])
-			continue;
+		list[i].service = &cl->services[i];
 		report_unusable(cl, &cl->services[i]);
-		plan_announce(cl, &cl->services[i],
-			      json_append(list, "%p", json_object_get(json_item(all, i))));
 	}
-	return json_new("{'services':%p, 'findings':%p}", list, json_object_get(cl->docs.findings));
-}
-
-bool plan_is_partial(json_object *svc)
-{
-	size_t n = json_count(kube_json_get(svc, "unannounced"));
-
-	return n > 0 && n < json_count(kube_json_get(svc, "addresses"));
+	return list;
 }

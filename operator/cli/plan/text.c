@@ -4,102 +4,92 @@
  */
 #include "operator/cli/plan/text.h"
 
-#include <stdio.h>
-#include <string.h>
+#include <sys/param.h>
 
 #include "metallb/buf.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/output/terminal.h"
-#include "operator/cli/plan/predict.h"
+#include "operator/cli/output/words.h"
 
-#define PREVIOUS " (reported; a previous version is in use)"
-
-char *plan_layer2_text(json_object *svc)
-{
-	json_object *list = kube_json_get(svc, "layer2");
-	struct buf b = {0};
-
-	for (size_t i = 0; i < json_count(list); i++) {
-		json_object *o = json_item(list, i);
-		json_object *on = kube_json_get(o, "interfaces");
-		_cleanup_free_ char *names = json_object_is_type(on, json_type_array)
-						     ? json_join(on)
-						     : xstrdup("the default interfaces");
-
-		buf_printf(&b, "%s%s by %s on %s%s", i ? "; " : "", kube_json_str(o, "address"),
-			   kube_json_str(o, "node"), names,
-			   json_flag(o, "previousVersion") ? PREVIOUS : "");
-	}
-	return buf_steal(&b);
-}
-
-char *plan_route_text(json_object *o)
-{
-	_cleanup_free_ char *nodes = json_join(kube_json_get(o, "nodes"));
-	struct buf b = {0};
-
-	if (json_flag(o, "previousVersion"))
-		return xasprintf("to %s from %s" PREVIOUS, kube_json_str(o, "peer"), nodes);
-	buf_printf(&b, "%s to %s from %s", kube_json_str(o, "prefix"), kube_json_str(o, "peer"),
-		   nodes);
-	json_object_object_foreach(o, name, value)
-	{
-		_cleanup_free_ char *text = NULL;
-
-		if (strcmp(name, "prefix") == 0 || strcmp(name, "peer") == 0 ||
-		    strcmp(name, "nodes") == 0)
-			continue;
-		/*
-		 * The other members are the session and route attributes. Omit those that are
-		 * unset.
-		 */
-		text = json_object_is_type(value, json_type_array)
-			       ? json_join(value)
-			       : xstrdup(json_object_get_string(value));
-		if (*text && strcmp(text, "0") != 0)
-			buf_printf(&b, ", %s %s", name, text);
-	}
-	return buf_steal(&b);
-}
-
+#define PREVIOUS    " (reported; a previous version is in use)"
 #define NODES_SHOWN 3
 
-void plan_print_reasons(const char *what, json_object *reasons)
+char *plan_layer2_text(const struct prediction *p)
 {
-	json_object_object_foreach(reasons, why, nodes)
-	{
-		size_t n = json_count(nodes);
+	struct buf b = {0};
 
-		terminal_printf(stdout, "    %s: %s (", what, why);
-		for (size_t i = 0; i < n && i < NODES_SHOWN; i++)
-			terminal_printf(stdout, "%s%s", i ? ", " : "",
-					json_object_get_string(json_item(nodes, i)));
-		if (n > NODES_SHOWN)
-			terminal_printf(stdout, " and %zu more", n - NODES_SHOWN);
-		terminal_printf(stdout, ")\n");
+	for (size_t i = 0; i < p->n_owners; i++) {
+		const struct predicted_owner *o = &p->owners[i];
+
+		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", o->address, o->node,
+			   o->interfaces.n > 0 ? "" : "the default interfaces");
+		words_add(&b, o->interfaces.items, o->interfaces.n);
+		buf_add_str(&b, o->is_previous ? PREVIOUS : "");
+	}
+	return buf_steal(&b);
+}
+
+char *plan_route_text(const struct predicted_route *r)
+{
+	char prefix[PREFIX_STR_MAX], community[COMMUNITY_STR_MAX];
+	struct buf b = {0};
+
+	if (!r->is_previous)
+		buf_printf(&b, "%s ", prefix_format(&r->prefix, prefix));
+	buf_printf(&b, "to %s from ", r->peer);
+	words_add(&b, r->nodes.items, r->nodes.n);
+	buf_add_str(&b, r->is_previous ? PREVIOUS : "");
+	if (r->session)
+		buf_printf(&b, ", session %s", r->session);
+	if (r->attrs.local_pref)
+		buf_printf(&b, ", localPref %u", r->attrs.local_pref);
+	for (size_t i = 0; i < r->attrs.n_communities; i++)
+		buf_printf(&b, ", %s%s", i ? "" : "communities ",
+			   community_format(&r->attrs.communities[i], community));
+	if (r->attrs.as_path_prepend)
+		buf_printf(&b, ", asPathPrepend %d", r->attrs.as_path_prepend);
+	return buf_steal(&b);
+}
+
+void plan_print_reasons(const char *what, const struct table *reasons)
+{
+	table_for_each (reasons, e) {
+		const struct name_list *nodes = e->value;
+		_cleanup_(buf_fini) struct buf names = {0};
+
+		words_add(&names, nodes->items, MIN(nodes->n, NODES_SHOWN));
+		if (nodes->n > NODES_SHOWN)
+			buf_printf(&names, " and %zu more", nodes->n - NODES_SHOWN);
+		terminal_printf(stdout, "    %s: %s (%s)\n", what, e->key, buf_str(&names));
 	}
 }
 
-void plan_print_peer_errors(json_object *svc)
+void plan_print_routes(const struct prediction *p)
 {
-	if (kube_json_get(svc, "peerErrors"))
-		plan_print_reasons("no session", kube_json_get(svc, "peerErrors"));
+	for (size_t i = 0; i < p->n_routes; i++) {
+		_cleanup_free_ char *route = plan_route_text(&p->routes[i]);
+
+		terminal_printf(stdout, "    bgp: %s\n", route);
+	}
+	plan_print_reasons("no session", &p->peer_errors);
 }
 
-void plan_print_partial(json_object *svc)
+void plan_print_partial(const struct prediction *p)
 {
-	_cleanup_free_ char *missing = json_join(kube_json_get(svc, "unannounced"));
+	_cleanup_free_ char *missing = words_join(p->unannounced.items, p->unannounced.n);
 
-	if (plan_is_partial(svc))
+	if (prediction_is_partial(p))
 		terminal_printf(stdout, "    not announced by any node: %s\n", missing);
 }
 
-void plan_print_return_paths(json_object *svc)
+void plan_print_return_paths(const struct prediction *p)
 {
-	json_for_each (kube_json_get(svc, "returnPaths"), path)
-		terminal_printf(stdout, "    replies: from %s through the return gateway %s\n",
-				kube_json_str(path, "address"), kube_json_str(path, "gateway"));
+	for (size_t i = 0; p->has_announcements && i < p->addresses.n; i++)
+		if (p->gateways[i])
+			terminal_printf(stdout,
+					"    replies: from %s through the return gateway %s\n",
+					p->addresses.items[i], p->gateways[i]);
 }
 
 bool plan_has_errors(json_object *findings)
@@ -130,15 +120,13 @@ void plan_print_findings(FILE *to, json_object *list, bool notes)
 	}
 }
 
-void plan_print_group(json_object *svc)
+void plan_print_group(const struct prediction *p)
 {
-	json_object *others = kube_json_get(svc, "sharesWith");
-
-	if (!others)
+	if (p->shares_with.n == 0)
 		return;
-	_cleanup_free_ char *names = json_join(others);
+	_cleanup_free_ char *names = words_join(p->shares_with.items, p->shares_with.n);
 
-	if (json_flag(svc, "electedTogether"))
+	if (p->is_elected_together)
 		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);
 	else
 		terminal_printf(stdout,

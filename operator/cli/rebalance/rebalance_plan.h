@@ -12,10 +12,11 @@ struct owned_service {
 	const struct cluster_service *service;
 	const char *node;
 	size_t n_vips;
-	bool movable; /* a re-election would choose another node, and has not been tried yet */
+	bool movable; /* false once a re-election is known to keep the node, or has been tried */
 };
 
 struct rebalance_plan {
+	struct cluster *cl;
 	struct owned_service *services; /* allocated in the model's arena */
 	size_t n;
 	struct table shares; /* node name -> double: its fair share of the VIPs that it can own */

@@ -219,31 +219,25 @@ static void prune_deleted(struct move_history *m, const struct cluster *cl)
 
 /* ---- sessions ---- */
 
-static void record_session(struct move_history *m, usec_t at, const char *key, bool up,
-			   const char *why)
-{
-	json_object *o = add_entry(m, at, why);
-	const char *space = strchr(key, ' ');
-	_cleanup_free_ char *peer = xstrndup(key, (size_t)(space - key));
-
-	json_set(o, "{'peer':%s, 'node':%s, 'up':%p}", peer, space + 1, json_boolean(up));
-}
-
 static void update_sessions(struct move_history *m, const struct cluster *cl)
 {
-	table_for_each (&cl->down, e) {
-		const struct down_session *session = e->value;
+	struct table down = {0};
 
-		if (!table_set(&m->down, e->key, m) && m->initialized)
-			record_session(m, cl->f->now, e->key, false, session->error);
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		const struct cluster_session *s = cl->sessions[i];
+		/* The history outlives the model, so it needs a key of its own. */
+		_cleanup_free_ char *key = kube_key(s->node, s->peer);
+		bool is_up = s->state == SESSION_UP, is_down = s->state == SESSION_DOWN;
+
+		if (is_down)
+			table_set(&down, key, m);
+		if (table_find(&m->down, key) ? is_up : is_down && m->initialized)
+			json_set(add_entry(m, cl->f->now, is_up ? "" : s->error),
+				 "{'peer':%s, 'node':%s, 'up':%p}", s->peer, s->node,
+				 json_boolean(is_up));
 	}
-	table_for_each (&m->down, e) {
-		if (table_find(&cl->down, e->key))
-			continue;
-		if (table_find(&cl->established, e->key))
-			record_session(m, cl->f->now, e->key, true, "");
-		table_del(&m->down, e->key);
-	}
+	table_fini(&m->down);
+	m->down = down;
 }
 
 void move_history_update(struct move_history *m, struct cluster *cl)

@@ -19,8 +19,7 @@
  */
 static json_object *speakers_json(const struct cluster *cl)
 {
-	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS)
-					 ?: workload_find_metallb(cl->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_speakers(cl->f);
 	int64_t ready = json_int_at(daemonset, "status", "numberReady");
 	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = ready;
 
@@ -79,11 +78,11 @@ static json_object *sessions_json(const struct cluster *cl)
 	json_object *list = json_new("[]");
 	char since[32];
 
-	for (size_t i = 0; i < cl->n_all_sessions; i++) {
-		const struct bgp_session_status *s = cl->all_sessions[i];
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		const struct bgp_session_status *s = cl->sessions[i]->status;
 
 		/* A speaker can write any text as the name, which starts a line of the output. */
-		if (!config_find_peer(cl->config, s->peer))
+		if (!s || !config_find_peer(cl->config, s->peer))
 			continue;
 		json_append(list,
 			    "{'peer':%s, 'node'?:%s, 'address'?:%s, 'vrf'?:%s, 'state'?:%s, "
@@ -127,47 +126,42 @@ static json_object *nodes_json(const struct cluster *cl)
 	return list;
 }
 
-/*
- * Returns [{node, up, error}] for the nodes that should have a session with the peer. "up" is null
- * if nothing reports the session's state.
- */
-static json_object *peer_sessions_json(const struct cluster *cl, const struct config_peer *peer)
+/* Appends {node, up, error}. "up" is null if nothing reports the session's state. */
+static void add_peer_session(const struct cluster *cl, const struct cluster_session *s,
+			     json_object *list)
 {
-	json_object *list = json_new("[]");
+	const struct reported_health *health = cluster_health_node(&cl->health, s->node);
+	bool is_down = s->state == SESSION_DOWN;
 
-	for (size_t i = 0; i < cl->n_nodes; i++) {
-		const struct meta *node = &cl->nodes[i]->obj.meta;
-		const struct reported_health *health = cluster_health_node(&cl->health, node->name);
-		_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node->name);
-		const struct down_session *down = table_find(&cl->down, key);
-		bool is_known = down || table_find(&cl->established, key);
-
-		if (!announce_peer_selects_node(peer, &node->labels))
-			continue;
-		if (health->pod && reported_health_is_silent(health))
-			json_append(list, "{'node':%s, 'up':%p, 'error':%s}", node->name,
-				    json_boolean(false), "the speaker does not reply");
-		if (!cluster_reports_sessions(cl, node->name))
-			continue;
-		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", node->name,
-			    is_known ? json_boolean(!down) : NULL, down ? down->error : NULL);
-	}
-	return list;
+	if (health->pod && reported_health_is_silent(health))
+		json_append(list, "{'node':%s, 'up':%p, 'error':%s}", s->node, json_boolean(false),
+			    "the speaker does not reply");
+	if (cluster_reports_sessions(cl, s->node))
+		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", s->node,
+			    is_down || s->state == SESSION_UP ? json_boolean(!is_down) : NULL,
+			    is_down ? s->error : NULL);
 }
 
 static json_object *bgp_peers_json(const struct cluster *cl)
 {
 	json_object *from = cl->f->results[FACT_PEERS].value, *list = json_new("[]");
+	_cleanup_(table_fini) struct table sessions = {0}; /* BGPPeer name -> its array */
 
 	json_for_each (from, peer) {
 		const char *name = kube_meta_str(peer, "name");
-		const struct config_peer *valid = config_find_peer(cl->config, name);
 
-		if (!valid)
+		if (!config_find_peer(cl->config, name))
 			continue; /* the configuration check reports invalid peers */
+		table_set(&sessions, name, json_new("[]"));
 		json_append(list, "{'name':%s, 'address':%s, 'asn':%jd, 'sessions':%p}", name,
 			    json_str_at(peer, "spec", "peerAddress"),
-			    json_int_at(peer, "spec", "peerASN"), peer_sessions_json(cl, valid));
+			    json_int_at(peer, "spec", "peerASN"), table_find(&sessions, name));
+	}
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		const struct cluster_session *s = cl->sessions[i];
+
+		if (s->config && table_find(&cl->node_by_name, s->node))
+			add_peer_session(cl, s, table_find(&sessions, s->peer));
 	}
 	return list;
 }
@@ -184,8 +178,8 @@ static json_object *peers_json(const struct cluster *cl, const struct service *s
 	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (down ? cluster_find_down_session(cl, status->peers.items[i], status->node) !=
-				    NULL
+		if (down ? cluster_session(cl, status->peers.items[i], status->node)->state ==
+				    SESSION_DOWN
 			 : cluster_peer_carries(cl, svc, status->peers.items[i], status->node))
 			json_append(list, "%s", status->peers.items[i]);
 	return list;

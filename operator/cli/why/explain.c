@@ -5,6 +5,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/status/status.h"
 #include "operator/ipam/request.h"
@@ -32,76 +33,80 @@ static json_object *events_of(const struct cluster_service *service)
 	return list;
 }
 
-/*
- * Removes the predicted IPs and announcements of a Service that is still pending, so that they are
- * not mistaken for a real allocation.
- */
-static void mark_pending(json_object *planned)
-{
-	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced",
-						"returnPaths"};
-	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
-	_cleanup_free_ char *reason = xasprintf("the operator has not allocated an IP, although %s "
-						"is available",
-						ips);
-
-	if (!*ips)
-		return; /* the prediction already explains why there is no IP */
-	json_set(planned, "{'reason':%s}", reason);
-	json_object_object_del(planned, "pool");
-	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)
-		json_set(planned, "{%s:[]}", predicted[i]);
-}
-
 /* Runs the allocator to find out why the Service is pending. */
-static json_object *predict(struct cluster *cl, const struct cluster_service *service)
+static struct prediction predict(struct cluster *cl, const struct cluster_service *service)
 {
-	_cleanup_(json_putp) json_object *plan = plan_build(cl, service, clock_wall());
-	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
+	struct prediction p = plan_predict(cl, clock_wall())[service - cl->services];
+	_cleanup_free_ char *ips = words_join(p.addresses.items, p.addresses.n);
 
-	mark_pending(out);
-	return out;
+	if (!*ips) {
+		prediction_announce(&p, cl, PREDICT_ALL_REASONS);
+		return p;
+	}
+	/* The predicted IPs must not be mistaken for a real allocation. */
+	return (struct prediction){
+		service, .has_announcements = true,
+		.reason = arena_printf(
+			cl->arena, "the operator has not allocated an IP, although %s is available",
+			ips)};
 }
 
 /* Describes the Service's actual allocation, and the announcements that follow from it. */
-static json_object *describe(struct cluster *cl, const struct cluster_service *service)
+static struct prediction describe(struct cluster *cl, const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
 	struct api_condition allocated = cluster_allocated_condition(svc);
-	json_object *out =
-		json_new("{'namespace':%s, 'name':%s, 'addresses':%p, 'pool'?:%s}",
-			 svc->obj.meta.namespace, svc->obj.meta.name, json_strings(&svc->ingress),
-			 svc->ingress.n > 0 ? request_annotation(svc, ANNOTATION_FROM_POOL) : NULL);
+	const char *pool = request_annotation(svc, ANNOTATION_FROM_POOL);
+	struct prediction p = {service, svc->ingress, svc->ingress.n > 0 && *pool ? pool : NULL};
 
-	if (svc->external_ips.n > 0)
-		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
-	if (*allocated.reason && svc->ingress.n == 0)
-		json_set(out, "{'reason'?:%s, 'reasonIsReported':true}", allocated.message);
-	if (cl->settings.allocation_only ||
-	    facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
-		json_set(out, "{'layer2':[], 'layer2Reasons':{}, 'bgp':[], 'bgpReasons':{}}");
-	else
-		plan_announce(cl, service, out);
-	return out;
+	p.reason_is_reported = *allocated.reason && svc->ingress.n == 0;
+	if (p.reason_is_reported && *allocated.message)
+		p.reason = allocated.message;
+	if (!cl->settings.allocation_only &&
+	    !(facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES))))
+		prediction_announce(&p, cl, PREDICT_ALL_REASONS);
+	return p;
+}
+
+void explanation_init(struct explanation *out, struct cluster *cl,
+		      const struct cluster_service *service)
+{
+	bool can_predict = cl->f->results[FACT_NAMESPACES].value &&
+			   !(facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SERVICES)));
+	bool is_unexplained = service->state == SERVICE_STATE_PENDING &&
+			      !*cluster_allocated_condition(service->svc).reason;
+
+	out->findings = checks_run(cl, service->key);
+	out->reported = status_service(cl, service);
+	out->events = events_of(service);
+	out->planned = is_unexplained && can_predict ? predict(cl, service) : describe(cl, service);
+	prediction_confirm(&out->planned, cl);
+}
+
+void explanation_fini(struct explanation *e)
+{
+	prediction_fini(&e->planned);
+	json_object_put(e->findings);
+	json_object_put(e->reported);
+	json_object_put(e->events);
+}
+
+json_object *explanation_json(const struct explanation *e)
+{
+	json_object *o = prediction_json(&e->planned);
+
+	json_set(o, "{'findings':%p, 'reported':%p, 'events':%p}", json_object_get(e->findings),
+		 json_object_get(e->reported), json_object_get(e->events));
+	return o;
 }
 
 json_object *explain_service(struct cluster *cl, const char *key)
 {
 	const struct cluster_service *service = table_find(&cl->by_key, key);
+	_cleanup_(explanation_fini) struct explanation e = {0};
 
 	if (!service)
 		return NULL;
-	json_object *findings = checks_run(cl, key), *reported = status_service(cl, service);
-	bool can_predict = cl->f->results[FACT_NAMESPACES].value &&
-			   !(facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SERVICES)));
-	bool is_unexplained = service->state == SERVICE_STATE_PENDING &&
-			      !*cluster_allocated_condition(service->svc).reason;
-	json_object *out =
-		is_unexplained && can_predict ? predict(cl, service) : describe(cl, service);
-
-	cluster_confirm_owners(cl, service, out);
-	cluster_confirm_routes(cl, service, out);
-	json_set(out, "{'findings':%p, 'reported':%p, 'events':%p}", findings, reported,
-		 events_of(service));
-	return out;
+	explanation_init(&e, cl, service);
+	return explanation_json(&e);
 }

@@ -11,6 +11,7 @@
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/model/fetch.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/plan/text.h"
 #include "operator/cli/status/status.h"
 #include "operator/cli/why/explain.h"
@@ -46,15 +47,15 @@ static void print_findings(const char *before, json_object *findings, const char
 	terminal_write_trusted(buf_str(&text));
 }
 
-static const char *summary(json_object *state, json_object *findings)
+static const char *summary(enum service_state state, json_object *findings)
 {
-	if (json_is(state, "state", "pending"))
+	if (state == SERVICE_STATE_PENDING)
 		return "has no external IP";
-	if (json_is(state, "state", "unknown"))
+	if (state == SERVICE_STATE_UNKNOWN)
 		return "has an unknown state: the speakers' reports are unavailable";
-	if (json_is(state, "state", "allocated"))
+	if (state == SERVICE_STATE_ALLOCATED)
 		return "has a VIP that another program must announce: the speakers are disabled";
-	if (!json_is(state, "state", "announced"))
+	if (state != SERVICE_STATE_ANNOUNCED)
 		return checks_passed(findings) ? "is not announced yet" : "is not announced";
 	if (!checks_passed(findings))
 		return "is announced, but has a problem";
@@ -65,31 +66,26 @@ static const char *summary(json_object *state, json_object *findings)
 }
 
 /* Prints the announcements. Omits a protocol that the cluster does not use, unless `verbose`. */
-static void print_announcements(const struct facts *f, json_object *svc, bool verbose)
+static void print_announcements(const struct facts *f, const struct explanation *e, bool verbose)
 {
-	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
-	json_object *routes = kube_json_get(svc, "bgp"),
-		    *by = json_at(svc, "reported", "announcedBy");
+	const struct prediction *p = &e->planned;
+	_cleanup_free_ char *layer2 = plan_layer2_text(p);
+	json_object *by = kube_json_get(e->reported, "announcedBy");
 
-	plan_print_partial(svc);
+	plan_print_partial(p);
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
-	plan_print_group(svc);
+	plan_print_group(p);
 	print_statuses("layer 2", by, "interfaces");
 	if (verbose || json_count(f->results[FACT_L2ADVS].value) > 0)
 		plan_print_reasons(*layer2 ? "no layer 2 on other nodes" : "no layer 2",
-				   kube_json_get(svc, "layer2Reasons"));
-	json_for_each (routes, entry) {
-		_cleanup_free_ char *route = plan_route_text(entry);
-
-		terminal_printf(stdout, "    bgp: %s\n", route);
-	}
-	plan_print_peer_errors(svc);
+				   &p->layer2_reasons);
+	plan_print_routes(p);
 	print_statuses("bgp", by, "peers");
 	if (verbose || json_count(f->results[FACT_BGPADVS].value) > 0)
-		plan_print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
-				   kube_json_get(svc, "bgpReasons"));
-	plan_print_return_paths(svc);
+		plan_print_reasons(p->n_routes == 0 ? "no bgp" : "no bgp on other nodes",
+				   &p->bgp_reasons);
+	plan_print_return_paths(p);
 }
 
 /* The Events are all that a user without access to the installation's namespace learns from it. */
@@ -105,27 +101,43 @@ static void print_events(json_object *events)
 				kube_json_str(e, "message"));
 }
 
-static void print_explanation(const struct facts *f, json_object *svc, const char *key)
+static void print_explanation(const struct facts *f, const struct explanation *e)
 {
-	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
-	json_object *findings = kube_json_get(svc, "findings"),
-		    *state = kube_json_get(svc, "reported");
-	const char *pool = kube_json_str(svc, "pool"), *reason = kube_json_str(svc, "reason");
+	const struct prediction *p = &e->planned;
+	_cleanup_free_ char *addresses = words_join(p->addresses.items, p->addresses.n);
+	json_object *findings = e->findings;
+	const char *pool = p->pool ?: "";
 
-	terminal_printf(stdout, "%s %s\n", key, summary(state, findings));
+	terminal_printf(stdout, "%s %s\n", p->service->key, summary(p->service->state, findings));
 	print_findings("", findings, "bad warning waiting unknown ok", "\n");
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
 			*pool ? " from pool " : "", pool);
-	if (*reason && !json_flag(svc, "reasonIsReported"))
-		terminal_printf(stdout, "    pending: %s\n", reason);
+	if (p->reason && !p->reason_is_reported)
+		terminal_printf(stdout, "    pending: %s\n", p->reason);
 	if (*addresses)
-		print_announcements(f, svc, !json_is(state, "state", "announced"));
+		print_announcements(f, e, p->service->state != SERVICE_STATE_ANNOUNCED);
 	print_findings("\n", findings, "note", "");
 	if (!checks_are_complete(findings))
-		print_events(kube_json_get(svc, "events"));
+		print_events(e->events);
 	if (checks_passed(findings) && !f->results[FACT_PROBE].value)
 		terminal_write_trusted("\nThe network and the pods were not tested. Add --probe to "
 				       "connect from here.\n");
+}
+
+/* Prints the report about a Service that we manage, and returns the exit status. */
+static int explain(struct cluster *cl, const struct cluster_service *service, enum output output)
+{
+	_cleanup_(explanation_fini) struct explanation e = {0};
+
+	explanation_init(&e, cl, service);
+	if (output == OUTPUT_TEXT) {
+		print_explanation(cl->f, &e);
+	} else {
+		_cleanup_(json_putp) json_object *report = explanation_json(&e);
+
+		cli_print(report, output);
+	}
+	return checks_exit(e.findings);
 }
 
 /* Returns the Service that facts_load_service() was asked for. */
@@ -201,17 +213,13 @@ int cli_why(const struct cli_options *opt)
 	if (!key || !facts_load_service(opt, key, &facts, &err))
 		return terminal_fail(err.msg);
 	struct cluster *cl = build_model(opt, &facts);
+	const struct cluster_service *service = table_find(&cl->by_key, key);
 
-	if (opt->probe && table_find(&cl->by_key, key))
-		facts.results[FACT_PROBE].value = probe_service(cl, table_find(&cl->by_key, key));
-	_cleanup_(json_putp) json_object *svc = explain_service(cl, key);
-	int rc = svc ? checks_exit(kube_json_get(svc, "findings"))
-		     : explain_unmanaged(cl, key, opt->output);
+	if (opt->probe && service)
+		facts.results[FACT_PROBE].value = probe_service(cl, service);
+	int rc = service ? explain(cl, service, opt->output)
+			 : explain_unmanaged(cl, key, opt->output);
 
 	cluster_free(cl);
-	if (svc && opt->output == OUTPUT_TEXT)
-		print_explanation(&facts, svc, key);
-	else if (svc)
-		cli_print(svc, opt->output);
 	return rc;
 }

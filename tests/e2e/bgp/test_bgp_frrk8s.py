@@ -7,6 +7,7 @@ frr-k8s itself does not run. The tests install its CRD, including the defaults, 
 import base64
 import pathlib
 import time
+import urllib.request
 
 import pytest
 
@@ -17,6 +18,7 @@ from tests.e2e.bgp.bgp_lab import (  # noqa: F401
 from tests.e2e.bgp.bgp_traffic import set_withdraw
 from tests.e2e.bgp.frrk8s import NodeFrr
 from tests.e2e.bgp.frrk8s_lab import CRD, KIND, crd_apply, set_external, set_internal
+from tests.e2e.cli.dashboard_server import dashboard
 from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM
 
@@ -262,6 +264,29 @@ def test_plugin_reports_the_session_states(crd_installed, lab):
         wait_output(lab, why, 0, "/32 to tor from node1, node2, node3")
     finally:
         lab.cluster.kubectl("delete", "-f", crd)
+
+
+def test_failing_frr_k8s_in_another_namespace_is_an_outage(crd_installed, lab):
+    """The DaemonSet has the labels of frr-k8s's chart, and its pods keep exiting. A running watch follows the change of the namespace."""
+    namespace, labels = f"{lab.namespace}-frr", {"app.kubernetes.io/name": "frr-k8s", "app.kubernetes.io/component": "frr-k8s"}
+    pod = {"hostNetwork": True, "terminationGracePeriodSeconds": 0, "containers": [{"name": "frr", "image": "machine", "command": ["/bin/false"]}]}
+    failure = "BGPPeer tor: session down on node1, node2, node3: the frr-k8s pod is not Ready"
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack")
+    lab.cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}},
+                      {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "frr-k8s", "namespace": namespace, "labels": labels},
+                       "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}})
+    wait_output(lab, ["status"], 0, "BGP 3 sessions not checked")
+    try:
+        with dashboard(lab.cluster.kubeconfig) as url:
+            set_external(lab.cluster, namespace)
+            for command in ["status"], ["doctor"], ["why", f"{lab.namespace}/web"]:
+                wait_output(lab, command, 1, failure, "is not announced")
+            lab.wait(lambda: failure in urllib.request.urlopen(f"{url}why?{lab.namespace}/web", timeout=10).read().decode(), 30, "the failure in the dashboard")
+    finally:
+        lab.api.delete("DaemonSet", "frr-k8s", namespace)
+        set_internal(lab.cluster)
+        set_backend(lab.cluster, "frr-k8s")
 
 
 def test_line_breaks_reach_no_frrconfiguration(crd_installed, lab):

@@ -816,9 +816,11 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 
 	rebalance_plan_init(&plan, cl);
 	for (struct owned_service *next; (next = rebalance_plan_next(&plan)); moved++) {
+		struct announce_election election;
 		struct announce_decision d;
 
-		cluster_elect(cl, next->node, next->service, cl->arena, &d);
+		cluster_elect(cl, next->service, true, cl->arena, &election);
+		cluster_decide(cl, next->node, &election, cl->arena, &d);
 		assert_string_not_equal(d.l2.ips[0].winner, "n1");
 		next->node = d.l2.ips[0].winner;
 		next->movable = false;

@@ -2113,6 +2113,14 @@ cases:
     why:
       - "bad announced: a/web (2001:db8::1) is not announced: no advertisement selects both"
       - "warning announced: a/web (198.51.100.1) is announced by node n1 only because"
+  - id: both-vips-are-shared
+    exit: 0
+    facts:
+      <<: *shared
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/120"]}}]}
+      services: {items: [{<<: *old, status: &both-vips {loadBalancer: {ingress: [{ip: 198.51.100.1}, {ip: "2001:db8::1"}]}}}, {<<: *web, status: *both-vips}]}
+      l2advertisements: {items: [{metadata: {name: old, namespace: ns}, spec: {serviceSelectors: *only-old}}]}
+    why: ["warning announced: a/web (198.51.100.1) is announced by node n1 only because"]
   - id: sharer-without-a-pod
     exit: 0
     facts: {<<: *shared, endpointslices: {items: [*old-slice]}}
@@ -2231,7 +2239,8 @@ cases:
     exit: 0
     facts:
       <<: *frr-k8s-up
-      daemonsets: {items: [{<<: *speakers, spec: {template: {spec: {containers: [{command: [/speaker], args: [--frrk8s-namespace=frr], env: *frr-k8s-env}]}}}}]}
+      daemonsets: &frr-k8s-elsewhere
+        items: [{<<: *speakers, spec: {template: {spec: {containers: [{command: [/speaker], args: [--frrk8s-namespace=frr], env: *frr-k8s-env}]}}}}]
       pods: {items: [*speaker1]}
       bgppeers:
         items:
@@ -2263,20 +2272,46 @@ cases:
     contains: "BGP       1 of 2 sessions up, 1 not checked\n"
     why: ["note bgp-sessions: BGPPeer tor: session not checked on n2: no Ready frr-k8s pod in namespace ns reports it"]
   - id: frr-k8s-pod-has-stopped
-    exit: 0
+    exit: 1
     facts:
       <<: *frr-k8s-up
       pods:
         items:
           - *speaker1
           - *speaker2
-          - {metadata: {name: frr-1}, status: {conditions: [{type: Ready, status: "True"}]}}
-          - {metadata: {name: frr-2}, status: {conditions: [{type: Ready, status: "False"}]}}
-      bgpsessionstates:
-        items:
-          - {<<: *up1, metadata: {namespace: ns, ownerReferences: [{kind: Pod, name: frr-1}]}}
-          - {<<: *up2, metadata: {namespace: ns, ownerReferences: [{kind: Pod, name: frr-2}]}}
+          - &frr1 {metadata: {name: frr-1}, spec: {nodeName: n1, containers: [{name: frr}]}, status: {conditions: [{type: Ready, status: "True"}]}}
+          - &frr2 {metadata: {name: frr-2}, spec: {nodeName: n2, containers: [{name: frr}]}, status: {conditions: [{type: Ready, status: "False"}]}}
+    contains: "BGP       1 of 2 sessions up"
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n2: the frr-k8s pod is not Ready"]
+  - id: frr-k8s-pod-is-starting
+    exit: 0
+    facts: {<<: *frr-k8s-up, pods: {items: [*speaker1, *speaker2, *frr1, {<<: *frr2, metadata: {name: frr-2, creationTimestamp: "2025-12-31T23:59:50Z"}}]}}
     why: ["note bgp-sessions: BGPPeer tor: session not checked on n2: "]
+  - id: frr-k8s-pod-has-been-replaced
+    exit: 0
+    facts: {<<: *frr-k8s-up, pods: {items: [*speaker1, *speaker2, *frr1, {<<: *frr1, spec: {nodeName: n2, containers: [{name: frr}]}}, *frr2]}}
+    why: []
+  - id: frr-k8s-has-no-pod-on-a-node
+    exit: 1
+    facts: {<<: *frr-k8s-up, pods: {items: [*speaker1, *speaker2, *frr1]}}
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n2: frr-k8s has no pod"]
+  - id: frr-k8s-fails-in-another-namespace
+    exit: 1
+    facts: &frr-k8s-fails-elsewhere
+      <<: *frr-k8s-up
+      daemonsets: *frr-k8s-elsewhere
+      bgpsessionstates: {items: [{<<: *up1, metadata: {namespace: frr}}, {<<: *up2, metadata: {namespace: frr}}]}
+      frr-k8s-pods: {items: [{<<: *frr2, spec: {nodeName: n1, containers: [{name: frr}]}}, *frr2]}
+    contains: NOT ANNOUNCED
+    why: ["bad bgp-sessions: BGPPeer tor: session down on n1, n2: the frr-k8s pod is not Ready", bad announced]
+  - id: frr-k8s-pods-are-unreadable
+    exit: 2
+    facts: {<<: *frr-k8s-fails-elsewhere, frr-k8s-pods: forbidden}
+    why: ["unknown permissions: no permission to read frr-k8s-pods", "note bgp-sessions: BGPPeer tor: session not checked on n1, n2: forbidden"]
+  - id: another-frr-k8s-fails
+    exit: 0
+    facts: {<<: *frr-k8s-fails-elsewhere, frr-k8s-pods: {items: [*frr1, {<<: *frr1, spec: {nodeName: n2, containers: [{name: frr}]}}]}, pods: {items: [*speaker1, *speaker2, *frr2]}}
+    why: []
   - id: frr-k8s-has-no-crd-for-its-sessions
     exit: 0
     facts: {<<: *frr-k8s-up, bgpsessionstates: null}
