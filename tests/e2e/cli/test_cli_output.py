@@ -24,7 +24,7 @@ def test_plan_escapes_annotations(annotation):
     for output, parse in (("json", json.loads), ("yaml", yaml.safe_load)):
         out = run("plan", "-o", output, "-", stdin=manifests)[1]
         assert_harmless(out)
-        assert HOSTILE in parse(out)["services"][0]["reason"]
+        assert json.loads(re.search('".*"', parse(out)["services"][0]["reason"])[0]) == HOSTILE
 
 
 def test_findings_and_errors_are_escaped():
