@@ -215,6 +215,28 @@ static void check_shared(struct checker *ck, const struct cluster_service *servi
 			      : "the node is not eligible for it");
 }
 
+/* Reports an announced Service whose only endpoints are on nodes that are Down. */
+static void check_live_endpoint(struct checker *ck, const struct cluster_service *service)
+{
+	const char *dead = NULL;
+
+	for (size_t i = 0; i < service->n_slices; i++)
+		slice_for_each (service->slices[i], ep) {
+			const struct reported_health *rh =
+				cluster_health_node(&ck->cluster->health, ep.node_name);
+
+			if (!announce_endpoint_is_serving(&ep))
+				continue;
+			if (!rh->failed || rh->entry.state != NODE_DOWN || rh->partitioned)
+				return;
+			dead = rh->name;
+		}
+	if (dead)
+		check_report_on(ck, ABOUT(.service = service->key, .label = service->key), BAD,
+				"restore the node, or start a pod on another node",
+				"{} has no ready pod on a live node: %s is Down", dead);
+}
+
 /*
  * Reports the VIPs that no announcement can make work, and returns whether there are any. The probe
  * overrules this, because the reported subnet can be that of a bridge which no client uses.
@@ -272,8 +294,10 @@ void check_announced(struct checker *ck)
 		for (size_t k = 0; k < vips->n; k++)
 			if (ip_parse(vips->items[k], &ip))
 				check_subnet(ck, service, vips->items[k], &ip);
-		if (service->state == SERVICE_STATE_ANNOUNCED)
-			n++;
+		if (service->state != SERVICE_STATE_ANNOUNCED)
+			continue;
+		check_live_endpoint(ck, service);
+		n++;
 	}
 	check_aggregates(ck);
 	check_pass(ck, "%zu %s announced", n, n == 1 ? "Service is" : "Services are");

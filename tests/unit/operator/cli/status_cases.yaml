@@ -590,6 +590,8 @@ cases:
     why: ["warning node-health: node n1 is Down"]
     problems: 1
     facts:
+      endpointslices: &pods-on-both
+        items: [{<<: *slice, endpoints: [&pod-on-n1 {addresses: [10.0.0.1], nodeName: n1}, {addresses: [10.0.0.2], nodeName: n2}]}]
       servicel2statuses: &both-owners
         items:
           - *by1
@@ -603,10 +605,31 @@ cases:
               peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", message: no reply}]}}
     names: ["node n1 is Down: no reply; its pods remain endpoints", "(detected 20s ago)"]
     contains: "1  n2  "
+  - id: power-off-of-the-only-pod
+    exit: 1
+    problems: 2
+    facts: {servicel2statuses: *both-owners, configurationstates: *n1-down}
+    contains: "n2 (problem)"
+    why: &no-live-pod ["warning node-health: node n1 is Down", "bad announced: a/web has no ready pod on a live node: n1 is Down"]
+  - id: power-off-of-the-only-ready-pod
+    exit: 1
+    facts:
+      endpointslices: {items: [{<<: *slice, endpoints: [*pod-on-n1, {addresses: [10.0.0.2], nodeName: n2, conditions: {ready: false}}]}]}
+      servicel2statuses: *both-owners
+      configurationstates: *n1-down
+    why: *no-live-pod
+  - id: power-off-with-an-external-endpoint
+    exit: 1
+    problems: 1
+    facts:
+      endpointslices: {items: [{<<: *slice, endpoints: [*pod-on-n1, {addresses: [192.0.2.9]}]}]}
+      servicel2statuses: *both-owners
+      configurationstates: *n1-down
   - id: power-off-with-marked-pods
     exit: 1
     problems: 1
     facts:
+      endpointslices: *pods-on-both
       servicel2statuses: *both-owners
       configurationstates: *n1-down
       deployments:
@@ -631,6 +654,7 @@ cases:
     exit: 1
     problems: 1
     facts:
+      endpointslices: *pods-on-both
       <<: *bgp
       bgpsessions:
         items:
@@ -658,6 +682,7 @@ cases:
     exit: 1
     problems: 1
     facts:
+      endpointslices: *pods-on-both
       servicel2statuses: *both-owners
       daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
       nodes: {items: [{metadata: {name: n1}}, *n2]}
@@ -678,6 +703,7 @@ cases:
     exit: 1
     problems: 1
     facts:
+      endpointslices: *pods-on-both
       servicel2statuses: *both-owners
       configurationstates:
         items:
@@ -692,6 +718,7 @@ cases:
     exit: 1
     problems: 1
     facts:
+      endpointslices: *pods-on-both
       servicel2statuses: *both-owners
       configurationstates:
         items:
