@@ -483,6 +483,30 @@ static void report_no_leader(struct checker *ck, json_object *lease)
 	check_suggest(ck, "kubectl -n %s get pods", ck->f->ns);
 }
 
+static void report_expired(struct checker *ck, const char *pod, long long seconds)
+{
+	const struct reported_health *rh =
+		health_of(ck, json_find_named(ck->f->results[FACT_PODS].value, pod));
+	const char *state =
+		rh->node && !json_true_condition(rh->node, "Ready") ? "not Ready" : NULL;
+
+	if (rh->failed && rh->entry.state != NODE_UP)
+		state = kube_json_str(rh->observed, "state");
+	if (!state) {
+		check_report(ck, BAD, FIX_EGRESS,
+			     "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
+			     seconds);
+		check_suggest(ck, SHOW_OPERATOR_LOGS, ck->f->ns);
+		return;
+	}
+	check_report_on(ck, ABOUT(.node = rh->name), BAD,
+			"restore the node, or run an operator replica on another node",
+			"the Lease of %s expired %lld s ago, and its node %s is %s: IPs are not "
+			"being allocated",
+			pod, seconds, rh->name, state);
+	check_suggest(ck, "kubectl -n %s get pods -l component=controller -o wide", ck->f->ns);
+}
+
 void check_leader(struct checker *ck)
 {
 	json_object *lease = ck->f->results[FACT_LEASE].value;
@@ -504,10 +528,7 @@ void check_leader(struct checker *ck)
 	    read_at == 0) {
 		check_report(ck, UNKNOWN, NULL, "not checked: the age of the Lease is unknown");
 	} else if (read_at - renewed > duration + USEC_PER_SEC) {
-		check_report(ck, BAD, FIX_EGRESS,
-			     "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
-			     (long long)((read_at - renewed - duration) / USEC_PER_SEC));
-		check_suggest(ck, SHOW_OPERATOR_LOGS, ck->f->ns);
+		report_expired(ck, pod, (read_at - renewed - duration) / USEC_PER_SEC);
 	} else {
 		check_report(ck, OK, NULL, "%s is the leader", pod);
 	}

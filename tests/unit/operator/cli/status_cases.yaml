@@ -625,6 +625,21 @@ cases:
       endpointslices: {items: [{<<: *slice, endpoints: [*pod-on-n1, {addresses: [192.0.2.9]}]}]}
       servicel2statuses: *both-owners
       configurationstates: *n1-down
+  - id: power-off-of-the-leader
+    exit: 1
+    facts: &leader-on-n1
+      lease: {spec: {holderIdentity: controller-1_uid_5, leaseDurationSeconds: 15, renewTime: "2025-12-31T23:59:40.000000Z"}}
+      pods: {items: [*speaker1, *speaker2, {metadata: {name: controller-1}, spec: {nodeName: n1}}]}
+      configurationstates: *n1-down
+    contains: "the Lease of controller-1 expired 5 s ago, and its node n1 is Down"
+  - id: leader-on-a-node-that-is-not-ready
+    exit: 1
+    facts: {<<: *leader-on-n1, configurationstates: {items: []}, nodes: {items: [{metadata: {name: n1}}, *n2]}}
+    contains: "Fix: restore the node, or run an operator replica on another node"
+  - id: leader-on-a-healthy-node
+    exit: 1
+    facts: {<<: *leader-on-n1, configurationstates: {items: []}}
+    contains: "Fix: check that NetworkPolicies"
   - id: power-off-with-marked-pods
     exit: 1
     problems: 1
