@@ -2,6 +2,7 @@
 #include "operator/cli/status/history.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
@@ -14,14 +15,20 @@
 struct ownership {
 	char *nodes;        /* the last known owners, such as "n1" or "n1, n2" */
 	usec_t since;       /* when the Service lost its owner; 0 while it has one */
+	usec_t event_at;    /* newest_assignment() in the last snapshot */
 	bool loss_recorded; /* the history already has an entry for the loss of the owner */
+	bool is_explained;  /* in this update, Events have supplied the Service's moves */
 };
 
 struct move_history {
 	json_object *list;
 	struct table owners; /* "namespace/name" -> struct ownership */
 	struct table down;   /* set of "PEER NODE" sessions */
-	bool initialized;
+	usec_t updated_at;   /* the time of the last snapshot; 0 before the first */
+	uint64_t unread;     /* the facts that the last snapshot lacked */
+	bool has_events;     /* the Events have been loaded once */
+	bool initialized;    /* the running update has a comparable previous snapshot */
+	bool is_late;        /* the changes being recorded were noticed after a pause */
 };
 
 struct move_history *move_history_new(void)
@@ -58,8 +65,9 @@ static json_object *add_entry(struct move_history *m, usec_t at, const char *why
 
 	if (json_count(m->list) >= MOVES_MAX)
 		json_object_array_del_idx(m->list, 0, 1);
-	return json_append(m->list, "{'at':%s, 'why':%s}", clock_format_rfc3339_micro(at, text),
-			   why);
+	return json_append(m->list, "{'at':%s, 'why':%s, 'atOrEarlier'?:%p}",
+			   clock_format_rfc3339_micro(at, text), why,
+			   m->is_late ? json_boolean(true) : NULL);
 }
 
 static void record_move(struct move_history *m, usec_t at, const struct meta *meta,
@@ -91,7 +99,7 @@ static void fill_reasons(struct move_history *m, const struct cluster *cl)
 	}
 }
 
-/* ---- initial history from Events ---- */
+/* ---- unobserved moves, from Events ---- */
 
 static int by_time(const void *a, const void *b)
 {
@@ -112,6 +120,29 @@ static json_object *assignments(const struct cluster *cl)
 	return list;
 }
 
+/* Returns whether the history lacks the Event at `at`, which assigns the VIP to `node`. */
+static bool is_unseen(const struct move_history *m, const struct ownership *own, const char *node,
+		      usec_t at)
+{
+	if (!m->has_events || own->is_explained)
+		return true;
+	/* The Event of the last observed move may have arrived after the last snapshot. */
+	return at > own->event_at &&
+	       (!own->nodes || own->loss_recorded || strcmp(own->nodes, node) != 0);
+}
+
+/* Returns the time of the Service's newest assignment Event, or 0. */
+static usec_t newest_assignment(const struct cluster_service *service)
+{
+	usec_t at, newest = 0;
+
+	json_for_each (service->events, e)
+		if (event_is_l2_assignment(e) &&
+		    clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at))
+			newest = MAX(newest, at);
+	return newest;
+}
+
 static void load_from_events(struct move_history *m, const struct cluster *cl)
 {
 	json_object *list = assignments(cl);
@@ -122,19 +153,21 @@ static void load_from_events(struct move_history *m, const struct cluster *cl)
 		struct meta involved = {.namespace = json_str_at(e, "involvedObject", "namespace"),
 					.name = json_str_at(e, "involvedObject", "name")};
 		_cleanup_free_ char *key = kube_key(involved.namespace, involved.name);
-		const char *from = table_find(&last, key);
+		struct ownership *own = table_ensure(&m->owners, key, sizeof(*own));
+		const char *from = table_set(&last, key, (void *)(uintptr_t)node);
 		struct owner_change move;
 		bool has_reason = event_get_move(e, &move);
 		usec_t at;
 
 		if ((!has_reason && from && strcmp(from, node) == 0) ||
-		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at))
+		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) ||
+		    !is_unseen(m, own, node, at))
 			continue;
 		if (has_reason)
 			record_move(m, at, &involved, move.from, node, move.why);
 		else
 			record_move(m, at, &involved, from ? from : "", node, "");
-		table_set(&last, key, (void *)(uintptr_t)node);
+		own->is_explained = true;
 	}
 	json_object_put(list);
 }
@@ -188,8 +221,12 @@ static void update_service(struct move_history *m, struct cluster *cl,
 	_cleanup_free_ char *nodes = nodes_of(service);
 	_cleanup_(buf_fini) struct buf why = {0};
 	struct ownership *own = table_ensure(&m->owners, service->key, sizeof(*own));
+	bool records = m->initialized && !own->is_explained;
 
+	own->is_explained = false;
+	own->event_at = newest_assignment(service);
 	if (!*nodes) {
+		own->loss_recorded |= !m->initialized;
 		update_gap(m, cl, service, own);
 		return;
 	}
@@ -198,7 +235,7 @@ static void update_service(struct move_history *m, struct cluster *cl,
 
 	if (moved && *from)
 		cluster_explain_move(cl, from, &why);
-	if (moved && m->initialized)
+	if (moved && records)
 		record_move(m, cl->f->now, meta, from, nodes, buf_str(&why));
 	free(own->nodes);
 	own->nodes = nodes;
@@ -242,12 +279,24 @@ static void update_sessions(struct move_history *m, const struct cluster *cl)
 
 void move_history_update(struct move_history *m, struct cluster *cl)
 {
-	if (!m->initialized)
+	uint64_t unread = facts_unread(cl->f) & ~FACT_BIT(FACT_LEASE);
+	bool has_events = !(unread & (FACT_BIT(FACT_SERVICES) | FACT_BIT(FACT_SERVICE_EVENTS)));
+	bool is_late = cl->f->now - m->updated_at > MOVE_SLACK;
+
+	/* A list that has become readable changes the snapshot, although nothing has moved. */
+	m->initialized = m->updated_at && unread == m->unread;
+	if (has_events && !m->has_events) /* The Events repeat any observed moves. */
+		json_object_array_del_idx(m->list, 0, json_count(m->list));
+	if (has_events && (!m->initialized || is_late))
 		load_from_events(m, cl);
+	m->is_late = is_late;
 	for (size_t i = 0; i < cl->n_services; i++)
 		update_service(m, cl, &cl->services[i]);
 	prune_deleted(m, cl);
 	update_sessions(m, cl);
 	fill_reasons(m, cl);
-	m->initialized = true;
+	m->updated_at = cl->f->now;
+	m->unread = unread;
+	m->is_late = false;
+	m->has_events |= has_events;
 }

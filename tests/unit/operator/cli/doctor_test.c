@@ -692,6 +692,65 @@ static void test_moves(void **state)
 	json_object_put(doc);
 }
 
+/* Returns the fact's value, and leaves a read error in its place. */
+static json_object *make_unread(struct facts *f, enum fact fact)
+{
+	json_object *value = f->results[fact].value;
+
+	f->results[fact] = (struct fact_result){.error = xstrdup("not synced yet")};
+	return value;
+}
+
+/* The history is the same, whichever list arrives after the others. */
+static void test_late_list_invents_no_move(void **state)
+{
+	static const enum fact late[] = {FACT_SERVICES, FACT_L2STATUSES, FACT_SERVICE_EVENTS};
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(late); i++) {
+		_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+		struct move_history *m = move_history_new();
+
+		set_event(&f, "n1", "n2", "no reply");
+		json_object *value = make_unread(&f, late[i]);
+
+		json_object_put(status_build(&f, m));
+		free(f.results[late[i]].error);
+		f.results[late[i]] = (struct fact_result){.value = value};
+		expect_move(&f, m, 1, "n2 > n1: no reply");
+		set_owner(&f, "n2");
+		expect_move(&f, m, 2, "n1 > n2: ");
+		move_history_free(m);
+	}
+}
+
+/* A move during a pause gets the time of its Event. Without an Event, its time is a bound. */
+static void test_move_during_a_pause(void **state)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	struct move_history *m = move_history_new();
+	json_object *list = move_history_list(m);
+
+	(void)state;
+	f.now -= 60 * USEC_PER_SEC;
+	expect_move(&f, m, 0, "");
+	set_owner(&f, "n2");
+	set_event(&f, "n2", "n1", "no reply");
+	for (int i = 0; i < 2; i++) {
+		f.now += 120 * USEC_PER_SEC;
+		expect_move(&f, m, 1, "n1 > n2: no reply");
+	}
+	assert_string_equal(kube_json_str(json_item(list, 0), "at"), "2026-01-01T00:00:00.000000Z");
+	assert_false(json_flag(json_item(list, 0), "atOrEarlier"));
+	f.now += 120 * USEC_PER_SEC;
+	set_owner(&f, "n1");
+	expect_move(&f, m, 2, "n2 > n1: ");
+	assert_true(json_flag(json_item(list, 1), "atOrEarlier"));
+	move_history_free(m);
+}
+
 /* The dashboard calls a session up only if it is reported as established. */
 static void test_unreported_session_is_not_up(void **state)
 {
@@ -982,6 +1041,8 @@ int main(void)
 		cmocka_unit_test(test_no_injection_into_remedies),
 		cmocka_unit_test(test_message_cannot_pose_as_remedy),
 		cmocka_unit_test(test_moves),
+		cmocka_unit_test(test_late_list_invents_no_move),
+		cmocka_unit_test(test_move_during_a_pause),
 		cmocka_unit_test(test_unreported_session_is_not_up),
 		cmocka_unit_test(test_rebalance),
 		cmocka_unit_test(test_rbac_permissions),
