@@ -4,7 +4,14 @@
  *
  * The page receives the full status (status/status.h) as JSON, followed by deltas. A delta contains
  * each changed top-level member in full, except that "services" lists only changed Services and
- * "deleted" names the removed ones.
+ * "deleted" names the removed ones. A removed member is null. The status has these further members:
+ *
+ *   server   the URL of the API server
+ *   problem  why the status is not current, or null
+ *   unread   {label of a fact (model/facts.h): the read error}
+ *   ageMs    the time since the status was last known to be current, or null if it never was
+ *
+ * Every update sends a delta, even an empty one, so the page can detect that this command stalls.
  */
 #include <ev.h>
 #include <stdio.h>
@@ -21,12 +28,17 @@
 #include "operator/cli/why/explain.h"
 #include "operator/install/manifests/embed.h"
 
+/* As in page.js: the Lease's poll interval, plus the time that model/watch.c allows for a reply. */
+#define AGE_MAX (12 * USEC_PER_SEC)
+
 struct dashboard {
 	struct fact_watch *fact_watch;
 	struct serve *server;
 	char token[DASHBOARD_TOKEN_LEN + 1];
 	struct move_history *moves;
 	json_object *last_sent; /* the status last sent to browsers; initially NULL */
+	usec_t lease_read_at;   /* API server time of the last poll of the Lease */
+	usec_t current_at;      /* local wall-clock time at which that reply was seen, or 0 */
 };
 
 /* ---- computing status changes ---- */
@@ -58,7 +70,7 @@ static void compare_services(json_object *before, json_object *after, json_objec
 	json_set(out, "{'services':%p, 'deleted':%p}", changed, deleted);
 }
 
-/* Returns the parts of the status `after` that differ from `before`, or NULL if none differ. */
+/* Returns the parts of the status `after` that differ from `before`. */
 static json_object *compute_delta(json_object *before, json_object *after)
 {
 	json_object *out = json_new("{}");
@@ -74,10 +86,12 @@ static json_object *compute_delta(json_object *before, json_object *after)
 		else
 			json_set(out, "{%s:%p}", key, json_object_get(value));
 	}
-	if (json_object_object_length(out) > 0)
-		return out;
-	json_object_put(out);
-	return NULL;
+	json_object_object_foreach(before, old_key, old_value)
+	{
+		if (old_value && !kube_json_get(after, old_key))
+			json_set(out, "{%s:%p}", old_key, NULL);
+	}
+	return out;
 }
 
 /* ---- serving the page ---- */
@@ -91,12 +105,38 @@ static const char *to_json(json_object *o, struct buf *out)
 	return buf_str(out);
 }
 
+static json_object *unread_json(const struct facts *f)
+{
+	json_object *out = json_new("{}");
+
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++)
+		json_set(out, "{%s?:%s}", fact_sources[fact].label, f->results[fact].error);
+	return out;
+}
+
 static json_object *build_status(struct dashboard *d)
 {
 	const char *problem = fact_watch_error(d->fact_watch);
-	json_object *out = status_build(fact_watch_facts(d->fact_watch), d->moves);
+	const struct facts *f = fact_watch_facts(d->fact_watch);
+	usec_t now = clock_wall(), read_at = f->results[FACT_LEASE].read_at;
 
-	json_set(out, "{'server':%s, 'problem':%s}", fact_watch_server(d->fact_watch), problem);
+	/*
+	 * A quiet watch proves nothing, so only a reply to a poll renews the status. The wall clock
+	 * also advances while the machine is suspended.
+	 */
+	if (!problem && read_at != d->lease_read_at) {
+		d->lease_read_at = read_at;
+		d->current_at = now;
+	}
+	bool is_current = !problem && now - d->current_at <= AGE_MAX;
+	json_object *out = status_build(f, is_current ? d->moves : NULL);
+
+	if (!is_current)
+		json_set(out, "{'moves':%p}",
+			 json_object_get(kube_json_get(d->last_sent, "moves")));
+	json_set(out, "{'server':%s, 'problem':%s, 'unread':%p, 'ageMs':%p}",
+		 fact_watch_server(d->fact_watch), problem, unread_json(f),
+		 d->current_at ? json_new("%jd", (now - d->current_at) / USEC_PER_MSEC) : NULL);
 	return out;
 }
 
@@ -107,8 +147,7 @@ static void on_change(void *user)
 	json_object *delta = d->last_sent ? compute_delta(d->last_sent, now) : json_object_get(now);
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	if (delta)
-		serve_broadcast(d->server, to_json(delta, &text));
+	serve_broadcast(d->server, to_json(delta, &text));
 	json_object_put(delta);
 	json_object_put(d->last_sent);
 	d->last_sent = now;

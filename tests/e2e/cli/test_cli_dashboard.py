@@ -6,6 +6,7 @@ import http.client
 import json
 import pathlib
 import re
+import signal
 import socket
 import socketserver
 import threading
@@ -15,7 +16,10 @@ import urllib.parse
 import pytest
 import yaml
 
-from tests.e2e.cli.dashboard_server import dashboard
+from tests.e2e.bgp.bgp_lab import POOL4, peer, router_fixture, serve, wait_sessions  # noqa: F401
+from tests.e2e.cli.dashboard_server import dashboard, dashboard_process
+from tests.e2e.cli.plugin import plugin
+from tests.e2e.lab import SYSTEM
 from tests.support.browser import fake_cluster
 from tests.support.browser.chromium import Chromium
 
@@ -33,6 +37,40 @@ def page(lab):
 
 def service_text(key):
     return f"(document.querySelector('.service[data-key=\"{key}\"]')?.innerText ?? '')"
+
+
+def text_of(element_id):
+    return f"document.getElementById('{element_id}').innerText"
+
+
+def open_panel(browser, key):
+    card = f"document.querySelector('.service[data-key=\"{key}\"]')"
+    browser.wait(f"{card} !== null")
+    browser.run(f"{card}.click()")
+
+
+def announce(lab, replicas):
+    """Creates the layer 2 Service "web". Returns its key and its owner, once the speaker's Event exists."""
+    lab.pool(addresses=[str(lab.cluster.plan.pool4())])
+    lab.l2()
+    lab.backend("web", replicas=replicas, anti_affinity=True)
+    lab.service("web")
+    owner = lab.wait_single_owner(lab.wait_addresses("web")[0])
+    lab.wait_event("web", "nodeAssigned")
+    return f"{lab.namespace}/web", owner
+
+
+def move_away(lab, owner):
+    """Moves the VIP of "web" to another node. Returns that node's Event."""
+    selector = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [owner.name]}]}
+    lab.api.patch("L2Advertisement", "l2", {"spec": {"nodeSelectors": [selector]}}, SYSTEM)
+    return lab.wait(lambda: [event for event in lab.events("web", "nodeAssigned") if event["source"]["host"] != owner.name], 30, "the move")[0]
+
+
+def moves_of(browser, key):
+    """Returns [time in whole seconds, owners] for each move of the Service, newest first."""
+    return browser.run(f"""[...document.querySelectorAll('#moves li')].filter((line) => line.children[1].textContent === '{key}')
+                           .map((line) => [line.children[0].dateTime.slice(0, 19) + 'Z', line.children[2].textContent])""")
 
 
 def wait_neighbor(client, address, old):
@@ -77,17 +115,258 @@ def test_node_failure(lab, page):
     page.wait("document.getElementById('details').hidden")
 
 
+def test_only_pod_on_a_dead_node(lab, page):
+    key, _ = announce(lab, replicas=1)
+    (pod,) = lab.cluster.pods(lab.namespace, app="web")
+    node = pod["spec"]["nodeName"]
+    page.wait("document.querySelector('.service.announced') !== null")
+    lab.cluster.node(node).kill()
+    message = f"{key} has no ready pod on a live node: {node} is Down"
+    page.wait(f"{text_of('problems')}.includes('{message}') && {service_text(key)}.includes('(problem)')")
+    for command in (["status"], ["why", key]):
+        result = plugin(lab, *command)
+        assert result.returncode == 1 and message in " ".join(result.stdout.split()), result.stdout
+
+
+def test_panel_follows_the_service(lab, page):
+    key, owner = announce(lab, replicas=1)
+    page.wait(f"{service_text(key)}.includes('{owner.name}')")
+    open_panel(page, key)
+    page.wait(f"{text_of('details')}.includes('{owner.name}: layer 2')")
+    # This Event changes neither the Service's status nor a finding.
+    lab.api.create({"apiVersion": "v1", "kind": "Event", "metadata": {"name": "extra", "namespace": lab.namespace}, "type": "Normal",
+                    "reason": "Extra", "message": "only in the panel", "lastTimestamp": fake_cluster.timestamp(0),
+                    "involvedObject": {"kind": "Service", "namespace": lab.namespace, "name": "web"}})
+    page.wait(f"{text_of('details')}.includes('only in the panel')")
+    lab.api.delete("Service", "web", lab.namespace)
+    page.wait(f"{text_of('details')}.includes('was deleted')")
+
+
+def test_panel_shows_the_bgp_sessions(lab, page, router):
+    frr = router(families="4")
+    peer(lab, frr.machine.ip4)
+    serve(lab, pool=(POOL4,), policy="SingleStack")
+    wait_sessions(lab, frr)
+    open_panel(page, f"{lab.namespace}/web")
+    page.wait(f"{text_of('details')}.split('BGP to tor (session up)').length === 4")
+    assert "not checked" not in page.run(text_of("details"))
+
+
+def test_suspended_and_restarted_command(lab):
+    """A move that the suspended command has missed appears with its real time."""
+    key, owner = announce(lab, replicas=1)
+    with Chromium() as browser:
+        with dashboard_process(lab.cluster.kubeconfig) as (command, url):
+            browser.open(url)
+            browser.wait(f"{service_text(key)}.includes('{owner.name}') && {text_of('notice')} === ''")
+            command.send_signal(signal.SIGSTOP)
+            event = move_away(lab, owner)
+            browser.wait(f"{text_of('notice')}.startsWith('Not up to date since') && document.title.includes('not up to date')")
+            command.send_signal(signal.SIGCONT)
+            browser.wait(f"{text_of('notice')} === '' && {service_text(key)}.includes('{event['source']['host']}')")
+            assert moves_of(browser, key)[:-1] == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
+        with dashboard(lab.cluster.kubeconfig, "--port", str(urllib.parse.urlsplit(url).port)):
+            browser.wait(f"{text_of('notice')}.includes('open the new URL')")
+
+
+def test_permissions_in_the_system_namespace_only(lab, tmp_path):
+    cluster, config = lab.cluster, tmp_path / "kubeconfig"
+    announce(lab, replicas=1)
+    peer(lab, "203.0.113.9")
+    cluster.kubectl("-n", SYSTEM, "create", "rolebinding", lab.namespace, "--clusterrole=cluster-admin", f"--user={lab.namespace}")
+    cluster.pki.issue(lab.namespace, lab.namespace)
+    cluster.pki.kubeconfig(config, cluster.plan.api_url(), lab.namespace)
+    try:
+        with dashboard(config) as url, Chromium() as browser:
+            browser.open(url)
+            browser.wait(f"{text_of('services')} === 'Services could not be read.' && document.title.includes('incomplete')")
+            text = browser.run("document.body.innerText")
+            for expected in ("Nodes could not be read", "Sessions could not be read", "Moves could not be read", "no permission to read", "1 of 64 IPv4"):
+                assert expected in text, text
+            assert "0 sessions" not in text and "0 Services" not in text
+    finally:
+        cluster.kubectl("-n", SYSTEM, "delete", "rolebinding", lab.namespace)
+
+
 @contextlib.contextmanager
-def page_with(model):
-    """Yields a browser that shows the page for a synthetic status."""
-    with fake_cluster.serve(model) as server, Chromium(width=1280) as browser:
+def served_page(model, width=1280):
+    """Yields a browser that shows the page for a synthetic status, and the server."""
+    with fake_cluster.serve(model) as server, Chromium(width=width) as browser:
         try:
             browser.open(server.url)
-            yield browser
-            assert browser.errors == []
+            yield browser, server
         finally:
             server.ending.set()
             server.shutdown()
+
+
+@contextlib.contextmanager
+def page_with(model, width=1280):
+    """Yields a browser that shows the page for a synthetic status."""
+    with served_page(model, width) as (browser, _):
+        yield browser
+        assert browser.errors == []
+
+
+def explanation(service):
+    return {"addresses": service["addresses"], "findings": [], "reported": service}
+
+
+def search(browser, text):
+    """Types into the search box. Returns the keys of the matches."""
+    browser.run("document.getElementById('search').select()")
+    browser.call("Input.insertText", text=text)
+    browser.run("new Promise((done) => requestAnimationFrame(() => setTimeout(done)))")
+    return browser.run("[...document.querySelectorAll('.service')].map((card) => card.dataset.key)")
+
+
+def is_on_top(selector):
+    """Returns a script that tests whether the element is inside the window, and not covered."""
+    return f"""((item) => {{ const box = item.getBoundingClientRect();
+        return [box.left + 4, box.right - 4].every((x) => item.contains(document.elementFromPoint(x, box.top + box.height / 2))); }})
+        (document.querySelector('{selector}'))"""
+
+
+def test_panel_follows_the_first_change():
+    model = fake_cluster.model(3, 3)
+    with served_page(model) as (browser, server):
+        server.why = explanation(model["services"][1])
+        open_panel(browser, "shop/web-1")
+        browser.wait(f"{text_of('details')}.includes('Announced by')")
+        server.why = None
+        server.deltas.put({"deleted": ["shop/web-1"]})
+        browser.wait(f"{text_of('details')}.includes('was deleted')")
+
+
+def test_panel_that_cannot_load():
+    model = fake_cluster.model(3, 3)
+    with served_page(model) as (browser, server):
+        server.why, server.why_status = explanation(model["services"][1]), 500
+        open_panel(browser, "shop/web-1")
+        browser.wait(f"{text_of('details')}.includes('could not be loaded')")
+        assert browser.run(is_on_top("#details .close"))
+        server.why_status = 200
+        browser.wait(f"{text_of('details')}.includes('Announced by')")
+
+
+def test_panel_tells_sessions_from_node_checks():
+    model = fake_cluster.model(1, 1)
+    model["peers"][1]["sessions"] = [{"node": "node-1", "up": None}]
+    model["services"][0]["announcedBy"][0].update(checks="off", peersDown=["tor-c"])
+    with served_page(model) as (browser, server):
+        server.why = explanation(model["services"][0])
+        open_panel(browser, "default/api-0")
+        browser.wait(f"{text_of('details')}.includes('node-1: BGP to tor-a (session up), tor-b (session not checked), session down: tor-c')")
+        assert "node checks off" in browser.run(text_of("details"))
+
+
+@pytest.mark.parametrize("cause", ["problem", "silence"])
+def test_stale_data_is_marked_everywhere(cause):
+    model = fake_cluster.model(12, 300)
+    color = "getComputedStyle(document.querySelector('.service.announced .mark')).backgroundColor"
+    with served_page(model) as (browser, server):
+        server.why = explanation(model["services"][1])
+        open_panel(browser, "shop/web-1")
+        browser.wait(f"{text_of('details')}.includes('Announced by')")
+        green = browser.run(color)
+        if cause == "problem":
+            server.deltas.put({"problem": "connection refused"})
+        server.is_silent = cause == "silence"
+        browser.wait("scrollTo(0, 1e6), document.title === '(not up to date) metallb-c' && scrollY > 100")
+        for part in ("notice", "details"):
+            browser.wait(f"/Not up to date since .*\\d\\d:\\d\\d:\\d\\d/.test({text_of(part)})")
+        assert browser.run(is_on_top("#notice")) and browser.run(color) != green
+        server.is_silent = False
+        server.deltas.put({"problem": None})
+        browser.wait(f"document.title === '(2) metallb-c' && {color} === '{green}' && !document.body.innerText.includes('Not up to date')")
+
+
+def test_title_of_a_background_tab():
+    with served_page(fake_cluster.model(3, 3)) as (browser, server):
+        browser.wait("document.title === '(2) metallb-c'")
+        browser.call("Target.createTarget", url="about:blank")
+        browser.wait("document.hidden")
+        server.deltas.put({"findings": []})
+        browser.wait("document.title === 'metallb-c'")
+        server.is_silent = True
+        browser.wait("document.title === '(not up to date) metallb-c'")
+
+
+@pytest.mark.parametrize("resource, part, text", [
+    ("servicel2statuses", "network", "Announcements could not be read"), ("servicebgpstatuses", "nodes", "Announcements could not be read"),
+    ("configurationstates", "nodes", "unknown"), ("service-events", "timeline", "Earlier moves could not be read"),
+])
+def test_unread_resource_is_marked(resource, part, text):
+    with served_page({**fake_cluster.model(3, 3), "unread": {resource: "forbidden"}}) as (browser, server):
+        browser.wait(f"{text_of(part)}.includes('{text}')")
+        server.deltas.put({"unread": {}})
+        browser.wait(f"!{text_of(part)}.includes('{text}')")
+
+
+def test_search():
+    model = fake_cluster.model(3, 300)
+    model["services"][20]["addresses"].append("2001:db8::a")
+    model["services"][21]["addresses"].append("2001:db8::a1")
+    model["services"][1].update(namespace="shop", name="web")
+    with page_with(model) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 300")
+        assert search(browser, "198.51.100.1") == ["default/api-0"]
+        assert search(browser, "2001:DB8:0::A") == ["default/mail-20"]
+        assert len(search(browser, "2001:db8::")) == 2
+        assert len(search(browser, "198.51.100.")) == 248
+        assert "198.51.100.250" in browser.run(text_of("services")), "many matches are labeled too"
+        assert search(browser, "web")[0] != "shop/web"
+        browser.press("Enter")
+        browser.wait("document.querySelector('#details h2')?.firstChild.textContent === 'shop/web'")
+
+
+def test_one_filter_shows_all_broken_services():
+    model = fake_cluster.model(3, 300)
+    model["services"][0]["hasProblem"] = True
+    broken = {f"{item['namespace']}/{item['name']}" for item in model["services"] if item["state"] != "announced"} | {"default/api-0"}
+    with page_with(model) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 300")
+        browser.run("document.querySelector('#legend .broken').click()")
+        browser.wait("document.querySelectorAll('.service').length < 300")
+        assert set(browser.run("[...document.querySelectorAll('.service')].map((card) => card.dataset.key)")) == broken
+
+
+@pytest.mark.parametrize("width", [400, 800, 1024, 1280])
+def test_layout(width):
+    model = json.loads(json.dumps(fake_cluster.model(3, 300)).replace('"payments"', '"shop"').replace('"shop"', '"payments-production-frankfurt"'))
+    model.update(server="https://api.production.frankfurt.example.org:6443", leader="metallb-controller-7c9d5b8f64-x2x7k")
+    with page_with(model, width) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 300")
+        assert browser.run("document.documentElement.scrollWidth") == width
+        for selector in (".search", "#facts div:last-child", ".service"):
+            assert browser.run(is_on_top(selector)), selector
+        matches = search(browser, "frankfurt/web-1")
+        assert len(matches) > 5
+        assert browser.run("""[...document.querySelectorAll('.service span, #moves li > *')]
+                              .filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.innerText)""") == []
+        open_panel(browser, matches[0])
+        browser.wait(f"{text_of('details')}.includes('web-1')")
+        assert browser.run(is_on_top(".search"))
+
+
+@pytest.mark.parametrize("selector", ["#problems .problem:last-child code", "#details .remedy", "#moves li .why", ".service:last-child span"])
+def test_redraw_keeps_selected_text_and_focus(selector):
+    model = fake_cluster.model(3, 8)
+    with served_page(model) as (browser, server):
+        server.why = {**explanation(model["services"][1]), "findings": model["findings"]}
+        open_panel(browser, "shop/web-1")
+        browser.wait(f"document.querySelector('{selector}') !== null")
+        browser.run("window.filter = document.querySelector('#legend .announced'), filter.focus()")
+        text = browser.run(f"getSelection().selectAllChildren(document.querySelector('{selector}')), getSelection().toString()")
+        # Rows appear before the selected one and disappear, and the messages change.
+        findings = [{"check": "new", "severity": "bad", "message": "another", "objects": {}},
+                    *({**finding, "message": "changed"} for finding in model["findings"])]
+        server.why = {**server.why, "findings": findings}
+        server.deltas.put({"findings": findings, "deleted": ["default/api-0"], "moves": [*model["moves"], {**model["moves"][0], "to": "node-9"}]})
+        for part in ("problems", "details"):
+            browser.wait(f"{text_of(part)}.includes('changed')")
+            assert text and browser.run("getSelection().toString()") == text
+            assert browser.run("document.activeElement === filter")
 
 
 def test_loading_state():
@@ -244,17 +523,40 @@ class Forwarder(socketserver.ThreadingTCPServer):
                 end.shutdown(socket.SHUT_RDWR)
 
 
+def forwarded_config(cluster, tmp_path):
+    """Returns a Forwarder to the API server, and a kubeconfig that uses it."""
+    api = urllib.parse.urlsplit(cluster.plan.api_url())
+    proxy = Forwarder(0, (api.hostname, api.port))
+    config = yaml.safe_load(pathlib.Path(cluster.kubeconfig).read_text())
+    config["clusters"][0]["cluster"].update(server=f"https://127.0.0.1:{proxy.server_address[1]}", **{"tls-server-name": api.hostname})
+    path = tmp_path / "kubeconfig"
+    path.write_text(yaml.safe_dump(config))
+    return proxy, path
+
+
+def test_start_without_the_api_server(lab, tmp_path):
+    """The page claims nothing about the cluster at first, and later shows exactly the moves in the Events."""
+    key, owner = announce(lab, replicas=1)
+    event = move_away(lab, owner)
+    proxy, path = forwarded_config(lab.cluster, tmp_path)
+    proxy.close()
+    with dashboard(path) as url, Chromium() as browser:
+        browser.open(url)
+        browser.wait(f"{text_of('notice')}.startsWith('Not up to date')")
+        text = browser.run("document.body.innerText")
+        for subject in ("Services", "Nodes", "Pools", "BGPPeers", "Moves"):
+            assert f"{subject} could not be read" in text, text
+        assert "no Service" not in text and "0 Services" not in text and "since" not in text
+        with contextlib.closing(Forwarder(proxy.server_address[1], proxy.target)):
+            browser.wait("document.title === 'metallb-c' && !document.body.innerText.includes('could not be read')", timeout=60)
+            assert moves_of(browser, key)[:-1] == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
+
+
 def test_api_server_outage(cluster, tmp_path):
     """The page keeps the last known state, marks it as stale, and recovers automatically. A silent API server does not
     make the operator's Lease expire.
     """
-    api = urllib.parse.urlsplit(cluster.plan.api_url())
-    proxy = Forwarder(0, (api.hostname, api.port))
-    port = proxy.server_address[1]
-    config = yaml.safe_load(pathlib.Path(cluster.kubeconfig).read_text())
-    config["clusters"][0]["cluster"].update(server=f"https://127.0.0.1:{port}", **{"tls-server-name": api.hostname})
-    path = tmp_path / "kubeconfig"
-    path.write_text(yaml.safe_dump(config))
+    proxy, path = forwarded_config(cluster, tmp_path)
     notice, facts = "document.getElementById('notice').innerText", "document.getElementById('facts').innerText"
     try:
         with dashboard(path) as url, Chromium() as browser:
@@ -263,7 +565,7 @@ def test_api_server_outage(cluster, tmp_path):
             proxy.close()
             browser.wait(f"{notice}.startsWith('Not up to date')", timeout=60)
             assert "3 of 3 Ready" in browser.run(facts)
-            proxy = Forwarder(port, (api.hostname, api.port))
+            proxy = Forwarder(proxy.server_address[1], proxy.target)
             browser.wait(f"{notice} === ''", timeout=60)
             proxy.flowing.clear()
             silent_until = time.monotonic() + LEASE_DURATION_S + 3

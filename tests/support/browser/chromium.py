@@ -110,8 +110,9 @@ class Chromium:
         return found
 
     def press(self, key):
+        character = "\r" if key == "Enter" else key
         for kind in ("keyDown", "keyUp"):
-            text = {"text": key} if len(key) == 1 and kind == "keyDown" else {}
+            text = {"text": character} if len(character) == 1 and kind == "keyDown" else {}
             self.call("Input.dispatchKeyEvent", type=kind, key=key, **text)
 
     def screenshot(self, path):

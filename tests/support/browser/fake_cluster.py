@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Serves the dashboard with synthetic data: python3 -m tests.support.browser.fake_cluster [NODES SERVICES]."""
 
+import contextlib
 import http.server
 import json
 import pathlib
+import queue
 import random
 import sys
 import threading
@@ -60,7 +62,7 @@ def model(n_nodes=50, n_services=1000, seed=1, peers=True):
              "message": "shop/search-199 (198.51.100.200) is not announced: its nodes have the label "
              "node.kubernetes.io/exclude-from-external-load-balancers",
              **dict.fromkeys(("fix", "command"), "kubectl label node node-17 node.kubernetes.io/exclude-from-external-load-balancers-")}],
-        "leader": "controller-7c9d5-x2x7k", "version": "0.1.0", "server": "https://10.0.0.1:6443", "problem": None,
+        "leader": "controller-7c9d5-x2x7k", "version": "0.1.0", "server": "https://10.0.0.1:6443", "problem": None, "unread": {}, "ageMs": 0,
         "pools": [{"name": "production", "usedIPv4": 890, "freeIPv4": 110, "usedIPv6": 12, "freeIPv6": 2**48},
                   {"name": "edge", "usedIPv4": 64, "freeIPv4": 0, "usedIPv6": 0, "freeIPv6": 0},
                   {"name": "testing", "usedIPv4": 46, "freeIPv4": 210, "usedIPv6": 0, "freeIPv6": 0}],
@@ -74,28 +76,40 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
+    def stream(self):
+        update = self.server.model
+        with contextlib.suppress(ConnectionError):
+            while not self.server.ending.is_set():
+                if not self.server.is_silent:
+                    self.wfile.write(f"data: {json.dumps(update)}\n\n".encode())
+                try:
+                    update = self.server.deltas.get(timeout=1)
+                except queue.Empty:
+                    update = {}
+
     def do_GET(self):
         name = self.path.split("?")[0].strip("/") or "page.html"
         if name == "events":
             self.send_response(200)
             self.send_header("Content-Type", "text/event-stream")
             self.end_headers()
-            self.wfile.write(f"data: {json.dumps(self.server.model)}\n\n".encode())
-            self.wfile.flush()
-            self.server.ending.wait()
+            self.stream()
             return
-        body = (PAGE / name).read_bytes() if (PAGE / name).is_file() else b"null"
-        self.send_response(200)
+        body = (PAGE / name).read_bytes() if (PAGE / name).is_file() else json.dumps(self.server.why).encode()
+        self.send_response(self.server.why_status if name == "why" else 200)
         self.send_header("Content-Type", TYPES.get(pathlib.Path(name).suffix, "application/json"))
         self.end_headers()
         self.wfile.write(body)
 
 
 def serve(data):
-    """Starts and returns a dashboard server, reachable at server.url."""
+    """Starts and returns a dashboard server, reachable at server.url. It sends what is put into server.deltas, and
+    explains every Service with server.why.
+    """
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     server.daemon_threads = True
     server.model, server.ending = data, threading.Event()
+    server.deltas, server.is_silent, server.why, server.why_status = queue.Queue(), False, None, 200
     server.url = f"http://127.0.0.1:{server.server_port}/"
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server

@@ -1,23 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The side panel that explains one Service, like `kubectl metallb why`.
-import { byId, checksText, element, findingRows } from "./dom.js";
+import { byId, checksText, element, findingRows, note, patch, timeText, unreadNote } from "./dom.js";
 
-let selectedKey = null; // "namespace/name" of the Service in the panel
-let explainedStatus = ""; // the Service's status when the explanation was fetched
-let previousFocus = null; // restored when the panel closes
+const TIMEOUT_MS = 10000;
+// The explanation of the Service `key`. `why` is undefined until it has loaded, and null for an unknown Service.
+let shown = { key: null };
 
-export const isOpen = () => selectedKey !== null;
-
-export function close() {
-  selectedKey = null;
-  byId("details").hidden = true;
-  previousFocus?.focus();
-  for (const old of document.querySelectorAll(".selected")) old.classList.remove("selected");
-}
-
-const section = (title, ...lines) => lines.flat().length > 0 && [element("h3", {}, title), element("ul", {}, lines.flat())];
+const section = (title, ...lines) => lines.flat().length > 0 &&
+  element("section", { "data-key": title }, element("h3", {}, title), element("ul", {}, lines.flat()));
 const line = (...text) => element("li", {}, ...text);
-const note = (text) => element("div", { class: "note" }, text);
 
 function nodesText(nodes) {
   return nodes.length > 6 ? `${nodes.slice(0, 5).join(", ")} and ${nodes.length - 5} more` : nodes.join(", ");
@@ -27,12 +18,14 @@ function reasons(title, all = {}) {
   return section(title, Object.entries(all).map(([why, nodes]) => line(why, note(nodesText(nodes)))));
 }
 
-function reportedLine(by) {
-  const where = by.protocol === "bgp" ? `BGP to ${by.peers.join(", ") || "no router"}`
+function reportedLine(by, state) {
+  const isUp = (peer) => state.peers.find(({ name }) => name === peer)?.sessions.some(({ node, up }) => node === by.node && up);
+  const peerText = (peer) => `${peer} (session ${isUp(peer) ? "up" : "not checked"})`;
+  const where = by.protocol === "bgp" ? `BGP to ${by.peers.map(peerText).join(", ") || "no router"}`
     : by.interfaces.length ? `layer 2 on ${by.interfaces.join(", ")}` : "layer 2 on the default interfaces";
   const down = by.peersDown?.length ? `, session down: ${by.peersDown.join(", ")}` : "";
-  const since = `since ${new Date(by.since).toLocaleString("en-GB")}${by.sinceOrEarlier ? " or earlier" : ""}`;
-  return line(`${by.node}: ${where}${down} (${checksText(by.checks)})`, note(since));
+  const since = `since ${timeText(by.since)}${by.sinceOrEarlier ? " or earlier" : ""}`;
+  return line(`${by.node}: ${where}${down}`, note(`${since}; ${checksText(by.checks)}`));
 }
 
 // Lists the attributes of a BGP route that are set, and the nodes that advertise the route.
@@ -41,54 +34,57 @@ function routeText({ prefix, peer, nodes, communities, ...attributes }) {
   return [...set, ...communities, `from ${nodesText(nodes)}`].join(", ");
 }
 
-function body(key, why) {
-  if (!why) return [element("p", {}, "This Service was deleted or is not managed by metallb-c.")];
+function body(why, state) {
+  if (!why) return unreadNote(state, "Services", "services") || element("p", {}, "This Service was deleted or is not managed by metallb-c.");
   const { addresses, pool, findings, reported, bgp = [], events = [] } = why;
   const announced = reported?.announcedBy ?? [];
   return [
     element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no external IP"),
     reported?.state === "allocated" && note("The speakers are disabled, so another program must announce the VIP."),
-    findingRows(findings),
-    section("Announced by", announced.slice(0, 8).map(reportedLine),
+    findingRows(findings, state.now),
+    section("Announced by", announced.slice(0, 8).map((by) => reportedLine(by, state)),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
-    announced.length > 0 && note("The checks test the nodes, not the application or the path from clients to the VIP."),
+    announced.length > 0 && note("The application and the path from clients to the VIP are not tested."),
     section("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
       note(routeText(route))))),
     reasons("Layer 2: why not on other nodes", why.layer2Reasons),
     reasons("BGP: why not on other nodes", why.bgpReasons),
     section("Recent events", events.map((event) => line(element("span", { class: event.type === "Warning" ? "note bad" : "note" },
-      `${new Date(event.at).toLocaleTimeString("en-GB")} ${event.reason}`), element("div", {}, event.message)))),
-  ].flat().filter(Boolean);
+      `${timeText(event.at)} ${event.reason}`), element("div", {}, event.message)))),
+    unreadNote(state, "Events", "service-events"),
+  ];
 }
 
-async function explain(key) {
-  const response = await fetch(`why?${encodeURIComponent(key)}`);
-  const why = await response.json();
-  if (selectedKey !== key) return;
+// Loads the explanation of a Service, unless `key` is null. Calls `onChange` if the result differs from the last one.
+export async function reload(key, onChange) {
+  if (key !== shown.key) shown = { key };
+  const target = shown;
+  target.isOutdated = key !== null;
+  if (target.isLoading) return;
+  target.isLoading = true;
+  while (target.isOutdated && target === shown) {
+    const before = JSON.stringify([target.why, target.error]);
+    target.isOutdated = false;
+    try {
+      const response = await fetch(`why?${encodeURIComponent(key)}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+      if (!response.ok) throw new Error(await response.text());
+      Object.assign(target, { why: await response.json(), error: undefined });
+    } catch (error) {
+      Object.assign(target, { why: undefined, error: error.message });
+    }
+    if (JSON.stringify([target.why, target.error]) !== before) onChange();
+  }
+  target.isLoading = false;
+}
+
+export function drawDetails(state, onClose) {
+  const { key, why, error } = shown;
+  if (key === null) return;
   const [namespace, name] = key.split("/");
-  byId("details").replaceChildren(
-    element("h2", {}, element("span", {}, element("span", { class: "note" }, `${namespace}/`), name),
-      element("button", { class: "close", type: "button", "aria-label": "Close", onclick: close }, "×")),
-    ...body(key, why));
-}
-
-export function open(key) {
-  if (!isOpen()) previousFocus = document.activeElement;
-  selectedKey = key;
-  explainedStatus = "";
-  const panel = byId("details");
-  panel.replaceChildren(element("h2", {}, key));
-  panel.hidden = false;
-  panel.focus();
-  for (const old of document.querySelectorAll(".selected")) old.classList.remove("selected");
-  document.querySelector(`.service[data-key="${CSS.escape(key)}"]`)?.classList.add("selected");
-  explain(key).catch(() => {}); // the banner already reports a lost connection
-}
-
-// Reloads the explanation if the Service's status or the findings have changed.
-export function refresh(state) {
-  const now = selectedKey && JSON.stringify([state.services.get(selectedKey), state.findings]);
-  if (!now || now === explainedStatus) return;
-  if (explainedStatus) explain(selectedKey).catch(() => {});
-  explainedStatus = now;
+  patch(byId("details"),
+    element("h2", {}, element("span", {}, element("span", { class: "note" }, `${namespace}/`), element("span", { class: "name" }, name)),
+      element("button", { class: "close", type: "button", "aria-label": "Close", onclick: onClose }, "×")),
+    why !== undefined && state.stale && note(`Not up to date since ${timeText(state.now)}.`, "warn"),
+    element("div", { "data-key": key }, why !== undefined ? body(why, state)
+      : error ? note(`The explanation could not be loaded: ${error}`, "bad") : note("Loading …")));
 }

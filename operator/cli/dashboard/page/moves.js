@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The timeline of owner changes and BGP session transitions, newest first.
-import { byId, element, reconcile } from "./dom.js";
+import { byId, element, patch, timeText, unreadNote } from "./dom.js";
 
 const isSession = (move) => move.peer !== undefined;
 const nameOf = (move) => (isSession(move) ? `BGPPeer ${move.peer}` : `${move.namespace}/${move.name}`);
@@ -11,27 +11,26 @@ function describe(move) {
   return `${move.from} → ${move.to}`.trim();
 }
 
-function create(move, known, onService) {
-  const at = new Date(move.at), bad = isSession(move) ? !move.up : !move.to;
-  const name = isSession(move) ? element("span", {}, nameOf(move))
-    : element("button", { type: "button", onclick: () => onService(nameOf(move)) }, nameOf(move));
-  return element("li", { class: known ? "new" : null },
-    element("time", { datetime: move.at, title: at.toLocaleString() }, at.toLocaleTimeString("en-GB")),
+const keyOf = (move) => `${move.at} ${nameOf(move)} ${describe(move)}`;
+let initial = null; // the keys of the first list of moves, which is not highlighted
+
+function moveLine(move, onService) {
+  const bad = isSession(move) ? !move.up : !move.to;
+  const name = isSession(move) ? element("span", {}, nameOf(move)) : element("button", { type: "button", onclick: () => onService(nameOf(move)) },
+    element("span", { class: "ns" }, `${move.namespace}/`), element("span", { class: "name" }, move.name));
+  return element("li", { class: initial.has(keyOf(move)) ? null : "new", "data-key": keyOf(move) },
+    element("time", { datetime: move.at }, timeText(move.at), move.atOrEarlier && " or earlier"),
     name,
     element("span", { class: bad ? "bad" : null }, describe(move)),
-    element("span", { class: "why", title: move.why }, move.why));
+    element("span", { class: "why" }, move.why));
 }
 
-// The speaker's Event with the reason arrives shortly after the move.
-function updateReason(line, move) {
-  const why = line.lastElementChild;
-  if (why.textContent !== move.why) why.textContent = why.title = move.why;
-}
-
-let known = false;
 export function drawMoves(state, onService) {
   const moves = [...(state.moves ?? [])].reverse();
-  byId("timeline").hidden = moves.length === 0;
-  reconcile(byId("moves"), moves, (move) => `${move.at} ${nameOf(move)} ${describe(move)}`, (move) => create(move, known, onService), updateReason);
-  known = known || state.known;
+  const unread = unreadNote(state, "Moves", "services", "servicel2statuses") || unreadNote(state, "Earlier moves", "service-events");
+  if (state.moves) initial ??= new Set(moves.map(keyOf));
+  byId("moves").hidden = moves.length === 0;
+  byId("timeline").hidden = moves.length === 0 && !unread;
+  patch(byId("moves-unread"), unread);
+  patch(byId("moves"), moves.map((move) => moveLine(move, onService)));
 }

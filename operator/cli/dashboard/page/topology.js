@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The topology view: routers, the local network, nodes, Services and the links between them.
-import { age, byId, checksText, count, element, reconcile } from "./dom.js";
+import { age, byId, checksText, count, element, note, patch, unreadNote } from "./dom.js";
 
-const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
+const ROWS_MAX = 14, CHIPS_MAX = 90, RESULT_ROWS_MAX = 500, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
   announced: "announced", allocated: "left to another program", warning: "at risk", faulty: "failing", unannounced: "not announced", pending: "pending",
   noReadyPod: "without a ready pod", unknown: "unknown",
 };
+const BROKEN_STATES = ["faulty", "unannounced", "pending", "noReadyPod"];
+const HIGHLIGHT_MS = 5000;
+let owners = new Map(); // Service key -> {by, movedAt}, as of the last render
 let rendered = null; // the data of the last render, from which the links are drawn
 let hovered = null; // key of the Service or name of the node under the pointer
 
@@ -21,39 +24,59 @@ const isLayer2 = (service) => service.announcedBy.some((by) => by.protocol === "
 
 // ---- search ----
 
-function matches(service, query) {
-  return query.toLowerCase().split(/\s+/).filter(Boolean).every((word) => {
-    if (word.startsWith("node:")) return announcers(service).some((by) => by.node.toLowerCase() === word.slice(5));
-    if (word.startsWith("state:")) return stateOf(service).toLowerCase() === word.slice(6);
-    return service.key.toLowerCase().includes(word) || service.addresses.some((address) => address.includes(word)) ||
-      announcers(service).some((by) => by.node.toLowerCase().includes(word));
-  });
+const hasState = (service, name) => (name === "broken" ? BROKEN_STATES.includes(stateOf(service)) : stateOf(service).toLowerCase() === name);
+
+// Returns the query after a click on a filter, which clears the filter if it is active.
+const toggled = (query) => (rendered.query === query ? "" : query);
+
+// Returns the canonical form of a complete IP address, or null. A trailing "::" counts as incomplete.
+function parseIP(word) {
+  if (/^\d+(\.\d+){3}$/.test(word)) return word;
+  const url = `http://[${word}]`;
+  return !word.endsWith(":") && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : null;
+}
+
+// Returns the test of a Service for one word of the query.
+function filterOf(word) {
+  const ip = parseIP(word);
+  if (ip) return (service) => service.addresses.includes(ip);
+  if (word.startsWith("node:")) return (service) => announcers(service).some((by) => by.node.toLowerCase() === word.slice(5));
+  if (word.startsWith("state:")) return (service) => hasState(service, word.slice(6));
+  return (service) => [service.key, ...service.addresses, ...announcers(service).map((by) => by.node)].some((text) => text.toLowerCase().includes(word));
+}
+
+// Returns the element of the match that has exactly this name, or else of the first match.
+export function bestMatch(query) {
+  const text = query.trim().toLowerCase();
+  const best = rendered.found.find(({ key, name }) => key === text || name === text) ?? rendered.found[0];
+  return best && child("services", best.key);
 }
 
 // ---- network ----
 
 const sessionState = ({ up }) => (up === null ? "unchecked" : up ? "up" : "down");
 
+const bar = (share, style = "bar") => element("div", { class: style }, element("i", { style: `width: ${share * 100}%` }));
+const unreadAnnouncements = (state) => unreadNote(state, "Announcements", "services", "servicel2statuses", "servicebgpstatuses");
+
+function peerCard(state, peer) {
+  const having = (name) => peer.sessions.filter((session) => sessionState(session) === name).length;
+  const down = having("down"), unchecked = having("unchecked"), total = count(peer.sessions.length, "session");
+  const summary = unchecked ? `${unchecked} of ${total} not checked` : peer.sessions.length ? `${total} up` : "no node has a session";
+  return element("div", { class: down ? "card out" : "card", "data-key": peer.name },
+    element("div", { class: "title" }, element("b", { title: peer.name }, peer.name), element("span", { class: "note" }, peer.asn ? `AS ${peer.asn}` : "")),
+    note(peer.address),
+    down ? note(`${down} of ${total} down`, "bad") : unreadNote(state, "Sessions", "nodes", "bgpsessions") || note(summary),
+    element("div", { class: "dots" }, peer.sessions.map((session) =>
+      element("i", { class: sessionState(session), title: `${session.node}: ${session.up ? "up" : session.error ?? "not checked"}` }))));
+}
+
 function drawNetwork(state, services) {
-  const layer2 = services.filter(isLayer2).length, peers = state.peers ?? [];
-  const lan = layer2 > 0 || (peers.length === 0 && !state.allocationOnly) ? [{ name: "", count: layer2 }] : [];
-  reconcile(byId("network"), [...lan, ...peers], (peer) => peer.name, () => element("div", { class: "card" }), (card, peer) => {
-    if (!peer.name) {
-      card.replaceChildren(element("div", { class: "title" }, element("b", {}, "Local network")),
-        element("div", { class: "note" }, `${count(peer.count, "Service")} by ARP and NDP`));
-      return;
-    }
-    const having = (state) => peer.sessions.filter((session) => sessionState(session) === state);
-    const down = having("down"), unchecked = having("unchecked"), total = count(peer.sessions.length, "session");
-    card.classList.toggle("out", down.length > 0);
-    card.replaceChildren(
-      element("div", { class: "title" }, element("b", { title: peer.name }, peer.name), element("span", { class: "note" }, peer.asn ? `AS ${peer.asn}` : "")),
-      element("div", { class: "note" }, peer.address),
-      element("div", { class: down.length ? "note bad" : "note" },
-        down.length ? `${down.length} of ${total} down` : unchecked.length ? `${unchecked.length} of ${total} not checked` : `${total} up`),
-      element("div", { class: "dots" }, peer.sessions.map((session) =>
-        element("i", { class: sessionState(session), title: `${session.node}: ${session.up ? "up" : session.error ?? "not checked"}` }))));
-  });
+  const layer2 = services.filter(isLayer2).length;
+  const lan = (layer2 > 0 || (state.peers.length === 0 && !state.allocationOnly)) && element("div", { class: "card", "data-key": "" },
+    element("div", { class: "title" }, element("b", {}, "Local network")),
+    unreadNote(state, "Announcements", "services", "servicel2statuses") || note(`${count(layer2, "Service")} by ARP and NDP`));
+  patch(byId("network"), lan, state.peers.map((peer) => peerCard(state, peer)), unreadNote(state, "BGPPeers", "bgppeers"));
 }
 
 function poolLine(pool, family) {
@@ -61,19 +84,17 @@ function poolLine(pool, family) {
   if (!all) return [];
   const share = used / all, many = all > 1e6 ? "over a million" : all.toLocaleString("en");
   const level = free === 0 ? "bar full" : share >= 0.85 ? "bar high" : "bar";
-  const fill = element("i");
-  fill.style.width = `${Math.max(share * 100, used ? 2 : 0)}%`;
-  return [element("div", { class: "note" }, `${used.toLocaleString("en")} of ${many} ${family}`), element("div", { class: level }, fill)];
+  return [note(`${used.toLocaleString("en")} of ${many} ${family}`), bar(Math.max(share, used ? 0.02 : 0), level)];
 }
 
 function drawPools(state) {
   const filled = (pool) => Math.max(...["IPv4", "IPv6"].map((family) => pool[`used${family}`] / (pool[`used${family}`] + pool[`free${family}`] || Infinity)));
-  const pools = [...(state.pools ?? [])].sort((a, b) => filled(b) - filled(a));
-  const rest = pools.length - POOLS_MAX;
-  byId("pools-title").hidden = pools.length === 0;
-  byId("pools").replaceChildren(...pools.slice(0, POOLS_MAX).map((pool) =>
-    element("div", {}, element("div", { class: "title" }, element("b", { title: pool.name }, pool.name)), poolLine(pool, "IPv4"), poolLine(pool, "IPv6"))),
-  ...(rest > 0 ? [element("div", { class: "note" }, `and ${count(rest, "pool")} with more free addresses`)] : []));
+  const pools = [...state.pools].sort((a, b) => filled(b) - filled(a));
+  const rest = pools.length - POOLS_MAX, unread = unreadNote(state, "Pools", "pools");
+  byId("pools-title").hidden = pools.length === 0 && !unread;
+  patch(byId("pools"), pools.slice(0, POOLS_MAX).map((pool) => element("div", { "data-key": pool.name },
+    element("div", { class: "title" }, element("b", { title: pool.name }, pool.name)), poolLine(pool, "IPv4"), poolLine(pool, "IPv6"))),
+  rest > 0 && note(`and ${count(rest, "pool")} with more free addresses`), unread);
 }
 
 // ---- nodes ----
@@ -90,40 +111,34 @@ function loads(services) {
 const EXPLAINED_STATES = ["Up", "Degraded", "Suspect", "Stopped", "Down", "GossipOnly"];
 
 // Returns a node's label and its style. A node without a speaker is only at fault if a finding says so.
-function nodeState(node, findings) {
+function nodeState(node, { findings, unread }) {
   const style = findings.some((finding) => finding.severity === "bad" && finding.objects.nodes?.includes(node.name)) ? "bad" : "";
   if (node.health?.failed) return [node.health.state, "bad"];
   if (!node.ready) return ["not Ready", style];
+  if (unread.pods || unread.configurationstates) return ["unknown", "warn"];
   if (node.health && !EXPLAINED_STATES.includes(node.health.state)) return [node.health.state, "warn"];
   return node.speaker ? ["", ""] : ["no speaker", style];
 }
 
 function drawNodes(state, services, onQuery) {
-  const nodes = [...(state.nodes ?? [])].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const nodes = [...state.nodes].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const load = loads(services), shared = load.layer2.size === 0, of = shared ? load.bgp : load.layer2;
   const many = nodes.length > NODES_MAX, total = services.filter((service) => (shared ? announcers(service).length > 0 : isLayer2(service))).length;
   // Among many nodes, shares of the total are too small to see, so the bars are relative to the busiest node.
   const most = Math.max(1, ...(many ? of.values() : [total]));
   byId("nodes").classList.toggle("many", many);
   byId("nodes-count").textContent = many ? `${nodes.length}, with their ${shared ? "BGP" : "layer 2"} Services` : nodes.length || "";
-  const create = (node) => element("button", { type: "button", class: "card",
-    onclick: () => onQuery(state.query === `node:${node.name}` ? "" : `node:${node.name}`),
-    onpointerenter: () => setHovered(node.name), onpointerleave: () => setHovered(null) });
-  reconcile(byId("nodes"), nodes, (node) => node.name, create, (card, node) => {
-    const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node, state.findings), fill = element("i");
-    const share = `${n} of ${count(total, `${shared ? "BGP" : "layer 2"} Service`)}`;
+  patch(byId("nodes"), unreadNote(state, "Nodes", "nodes"), nodes.map((node) => {
+    const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node, state), unread = unreadAnnouncements(state);
     const alsoBgp = !shared && load.bgp.has(node.name) ? `, ${load.bgp.get(node.name)} by BGP` : "";
-    const label = [node.name, text, share + alsoBgp, node.health?.cause, !node.health?.failed && checksText(node.health?.checks),
+    const share = unread ? unread.textContent : `${n} of ${count(total, `${shared ? "BGP" : "layer 2"} Service`)}${alsoBgp}`;
+    const title = [node.name, text, share, node.health?.cause, !node.health?.failed && checksText(node.health?.checks),
       node.health?.checks === "passing" && node.health.checksMessage && `not checked: ${node.health.checksMessage}`].filter(Boolean).join(": ");
-    if (card.title === label && card.dataset.look === `${most} ${many} ${kind}`) return;
-    card.dataset.look = `${most} ${many} ${kind}`;
-    card.title = label;
-    card.classList.toggle("out", kind === "bad");
-    fill.style.width = `${(n / most) * 100}%`;
-    card.replaceChildren(
-      element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || (many ? n : ""))),
-      element("div", { class: "note share" }, share, alsoBgp), element("div", { class: "bar" }, fill));
-  });
+    return element("button", { type: "button", class: kind === "bad" ? "card out" : "card", "data-key": node.name, title,
+      onclick: () => onQuery(toggled(`node:${node.name}`)), onpointerenter: () => setHovered(node.name), onpointerleave: () => setHovered(null) },
+    element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || (many && (unread ? "?" : n)))),
+    note(share, "share"), bar(n / most));
+  }));
 }
 
 // ---- Services ----
@@ -135,46 +150,53 @@ function announcerText(service) {
   return nodes.length > 2 ? `${nodes.length} nodes` : nodes.join(", ");
 }
 
-function updateService(card, service, now) {
-  const by = announcerText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
-  const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
-  const atLeast = announcers(service).some((one) => one.since === since && one.sinceOrEarlier) ? ">" : "";
-  card.className = `card service ${stateOf(service)}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
-  const fault = { faulty: " (problem)", warning: " (at risk)" }[stateOf(service)] ?? "";
-  if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
-  if (moved) card.dataset.moved = now;
-  card.dataset.by = by;
-  card.title = `${service.key}${fault}\n${service.addresses.join(", ") || "no external IP"}\n${by}`;
-  card.setAttribute("aria-label", card.title.replaceAll("\n", ", "));
-  card.replaceChildren(element("i", { class: "mark" }),
-    element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name, element("span", { class: "more" }, fault)),
-    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by),
-    element("span", { class: "age more" }, since ? atLeast + age(since, now) : ""));
+function trackOwners(services, now) {
+  owners = new Map(services.map((service) => {
+    const by = announcerText(service), old = owners.get(service.key);
+    return [service.key, { by, movedAt: old && old.by !== by && service.state === "announced" ? now : old?.movedAt }];
+  }));
 }
 
+function serviceCard(state, service, style, onService) {
+  const { by, movedAt } = owners.get(service.key), since = announcers(service).map((one) => one.since).sort().pop();
+  const atLeast = announcers(service).some((one) => one.since === since && one.sinceOrEarlier) ? ">" : "";
+  const fault = { faulty: " (problem)", warning: " (at risk)" }[stateOf(service)] ?? "";
+  const classes = ["card service", stateOf(service), service.state === "unannounced" && "bad-text", service.key === state.selected && "selected",
+    state.now - movedAt < HIGHLIGHT_MS && "moved"];
+  const title = `${service.key}${fault}\n${service.addresses.join(", ") || "no external IP"}\n${by}`;
+  const name = element("span", { class: "name" }, service.name);
+  const cells = style === "chips" ? name : style === "rows" && [
+    element("span", {}, element("span", { class: "ns" }, `${service.namespace}/`), name, fault),
+    element("span", {}, service.addresses.join(", ")), element("span", { class: "by" }, by),
+    element("span", { class: "age" }, since ? atLeast + age(since, state.now) : "")];
+  return element("button", { type: "button", class: classes.filter(Boolean).join(" "), "data-key": service.key, title, "aria-label": title.replaceAll("\n", ", "),
+    onclick: () => onService(service.key), onpointerenter: () => setHovered(service.key), onpointerleave: () => setHovered(null) },
+  element("i", { class: "mark" }), cells);
+}
+
+// Returns the Services that match the query.
 function drawServices(state, all, onService) {
-  const found = all.filter((service) => matches(service, state.query)), now = Date.now();
-  const style = found.length <= ROWS_MAX ? "rows" : found.length <= CHIPS_MAX ? "chips" : "tiles";
-  const items = [];
-  for (const service of found) {
-    if (style !== "rows" && service.namespace !== items.at(-1)?.namespace) items.push({ heading: service.namespace, key: `\n${service.namespace}` });
-    items.push(service);
-  }
-  if (found.length === 0 && state.known) items.push({ heading: all.length ? "No Service matches the search." : "There is no Service of type LoadBalancer.", key: "\n" });
-  byId("services").className = style;
-  reconcile(byId("services"), items, (item) => item.key,
-    (item) => (item.heading !== undefined ? element("h3", {}, item.heading) : element("button", { type: "button",
-      onclick: () => onService(item.key), onpointerenter: () => setHovered(item.key), onpointerleave: () => setHovered(null) })),
-    (card, item) => item.heading === undefined && updateService(card, item, now));
-  return { found, style };
+  const filters = state.query.toLowerCase().split(/\s+/).filter(Boolean).map(filterOf);
+  const found = all.filter((service) => filters.every((filter) => filter(service)));
+  const style = found.length <= (filters.length > 0 ? RESULT_ROWS_MAX : ROWS_MAX) ? "rows" : found.length <= CHIPS_MAX ? "chips" : "tiles";
+  const empty = all.length > 0 ? "No Service matches the search." : "There is no Service of type LoadBalancer.";
+  trackOwners(all, state.now);
+  byId("services").className = found.length > ROWS_MAX ? `${style} long` : style;
+  patch(byId("services"), found.map((service, i) => [
+    style !== "rows" && service.namespace !== found[i - 1]?.namespace && element("h3", { "data-key": `\n${service.namespace}` }, service.namespace),
+    serviceCard(state, service, style, onService),
+  ]), unreadNote(state, "Services", "services") || (found.length === 0 && note(empty)));
+  return found;
 }
 
 function drawLegend(state, services, onQuery) {
-  const counts = Object.entries(STATES).map(([name, text]) => [name, text, services.filter((service) => stateOf(service) === name).length]);
-  byId("legend").replaceChildren(...counts.filter(([, , n]) => n > 0).map(([name, text, n]) => {
-    const query = `state:${name.toLowerCase()}`, on = state.query === query;
-    return element("button", { type: "button", class: name, "aria-pressed": String(on), onclick: () => onQuery(on ? "" : query) },
-      element("i", { class: "mark" }), `${n.toLocaleString("en")} ${text}`);
+  const having = (name) => services.filter((service) => hasState(service, name.toLowerCase())).length;
+  const isMixed = BROKEN_STATES.filter(having).length > 1;
+  patch(byId("legend"), Object.entries({ broken: "broken in total", ...STATES }).map(([name, text]) => {
+    const query = `state:${name.toLowerCase()}`, on = state.query === query, n = having(name);
+    return (on || (name === "broken" ? isMixed : n > 0)) &&
+      element("button", { type: "button", class: name, "data-key": name, "aria-pressed": String(on), onclick: () => onQuery(toggled(query)) },
+        element("i", { class: "mark" }), `${n.toLocaleString("en")} ${text}`);
   }));
 }
 
@@ -220,7 +242,7 @@ function routerLinks(few, emphasis) {
 export function drawLinks() {
   if (!rendered) return;
   const origin = byId("links").getBoundingClientRect(), few = rendered.nodes <= NODES_MAX;
-  const all = few && rendered.style === "rows";
+  const all = few && rendered.found.length <= ROWS_MAX;
   const emphasis = (...names) => (hovered === null ? "" : names.includes(hovered) ? "strong" : "faint");
   const links = rendered.nodes <= NODES_MAX ? routerLinks(few, emphasis) : [];
   for (const service of rendered.found) {
@@ -240,6 +262,6 @@ export function draw(state, { onService, onQuery }) {
   drawPools(state);
   drawNodes(state, all, onQuery);
   drawLegend(state, all, onQuery);
-  rendered = { ...drawServices(state, all, onService), all, peers: state.peers ?? [], nodes: (state.nodes ?? []).length };
+  rendered = { found: drawServices(state, all, onService), all, query: state.query, peers: state.peers, nodes: state.nodes.length };
   drawLinks();
 }
