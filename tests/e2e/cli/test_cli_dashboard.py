@@ -307,7 +307,7 @@ def test_search():
     model = fake_cluster.model(3, 300)
     model["services"][20]["addresses"].append("2001:db8::a")
     model["services"][21]["addresses"].append("2001:db8::a1")
-    model["services"][1].update(namespace="shop", name="web")
+    model["services"][1].update(namespace="warehouse", name="web")
     with page_with(model) as browser:
         browser.wait("document.querySelectorAll('.service').length === 300")
         assert search(browser, "198.51.100.1") == ["default/api-0"]
@@ -315,9 +315,9 @@ def test_search():
         assert len(search(browser, "2001:db8::")) == 2
         assert len(search(browser, "198.51.100.")) == 248
         assert "198.51.100.250" in browser.run(text_of("services")), "many matches are labeled too"
-        assert search(browser, "web")[0] != "shop/web"
+        assert search(browser, "web")[0] != "warehouse/web"
         browser.press("Enter")
-        browser.wait("document.querySelector('#details h2')?.firstChild.textContent === 'shop/web'")
+        browser.wait("document.querySelector('#details h2')?.firstChild.textContent === 'warehouse/web'")
 
 
 def test_one_filter_shows_all_broken_services():

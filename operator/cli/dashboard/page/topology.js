@@ -168,7 +168,7 @@ function serviceCard(state, service, style, onService) {
   const cells = style === "chips" ? name : style === "rows" && [
     element("span", {}, element("span", { class: "ns" }, `${service.namespace}/`), name, fault),
     element("span", {}, service.addresses.join(", ")), element("span", { class: "by" }, by),
-    element("span", { class: "age" }, since ? atLeast + age(since, state.now) : "")];
+    since && element("span", { class: "age" }, atLeast + age(since, state.now))];
   return element("button", { type: "button", class: classes.filter(Boolean).join(" "), "data-key": service.key, title, "aria-label": title.replaceAll("\n", ", "),
     onclick: () => onService(service.key), onpointerenter: () => setHovered(service.key), onpointerleave: () => setHovered(null) },
   element("i", { class: "mark" }), cells);
