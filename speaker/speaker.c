@@ -261,6 +261,22 @@ static void on_tcp_reply(void *user, const struct ip *ip)
 	down_report_update(s);
 }
 
+/* After the termination signal, the note belongs to the next speaker. */
+static void restart_note_update(struct speaker *s)
+{
+	const struct plan_context *ctx = plan_context(s->plan);
+	_cleanup_(buf_fini) struct buf note = {0};
+
+	if (ctx->lifecycle.stop)
+		return;
+	if (plan_is_ready(s->plan)) {
+		restart_note_io_ready(s->restart_note);
+		return;
+	}
+	sessions_format_takeover_note(ctx->sessions, &note);
+	restart_note_io_save(s->restart_note, buf_str(&note));
+}
+
 static void changes_apply(struct speaker *s)
 {
 	unsigned changes = plan_take_changes(s->plan);
@@ -291,6 +307,8 @@ static void changes_apply(struct speaker *s)
 		cache_watch_set_label_keys(s->watch, &plan_context(s->plan)->label_keys.keys);
 	if (sessions_need_restart_note(plan_context(s->plan)->sessions))
 		restart_note_io_read(s->restart_note);
+	if (changes & PLAN_LIFECYCLE)
+		restart_note_update(s);
 }
 
 static void engines_flush(struct speaker *s)
@@ -580,19 +598,9 @@ static struct bgp_router *router_of(const struct speaker *s)
 	return s->bgp ? bgp_router(s->bgp) : NULL;
 }
 
-bool speaker_is_ready(struct speaker *s)
+bool speaker_is_ready(const struct speaker *s)
 {
-	bool ready = plan_is_ready(s->plan, clock_now());
-	_cleanup_(buf_fini) struct buf note = {0};
-
-	if (ready) {
-		restart_note_io_ready(s->restart_note);
-	} else {
-		sessions_format_takeover_note(plan_context(s->plan)->sessions, &note);
-		restart_note_io_save(s->restart_note, buf_str(&note));
-	}
-	flush_outbox(s);
-	return ready;
+	return plan_is_ready(s->plan);
 }
 
 void speaker_shutdown(struct speaker *s)
@@ -848,6 +856,7 @@ struct speaker *speaker_free(struct speaker *s)
 	 * the routes of a session that is still established when it receives AdminDown.
 	 */
 	bfd_free(s->bfd);
+	plan_stop(s->plan);
 	flush_outbox(s);
 	netlink_free(s->netlink);
 	frrk8s_free(s->frrk8s);

@@ -25,7 +25,7 @@ void speaker_shutdown(struct speaker *s);
 /* Reports whether the handover is complete or has timed out, so that the process can exit. */
 bool speaker_can_exit(const struct speaker *s);
 /* Reports whether the initial announcements have been applied. Once true, it stays true. */
-bool speaker_is_ready(struct speaker *s);
+bool speaker_is_ready(const struct speaker *s);
 /* Appends the JSON response for /status to `out`. */
 void speaker_report(const struct speaker *s, struct buf *out);
 /* Collects the metrics from all components. Call it before each scrape. */

@@ -219,7 +219,7 @@ static bool reconcile(struct dataplane *d, usec_t now)
 {
 	const struct plan_context *ctx = plan_context(d->o.plan);
 
-	if (!ctx->first_pass_done)
+	if (!lifecycle_has_planned(&ctx->lifecycle))
 		return false;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,

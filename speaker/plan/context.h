@@ -16,22 +16,24 @@
 #include "speaker/net/links.h"
 #include "speaker/options/options.h"
 #include "speaker/plan/label_keys.h"
+#include "speaker/plan/lifecycle.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/node_detail.h"
 #include "speaker/plan/vip_faults.h"
 
 enum plan_change {
-	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
-	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
-	PLAN_ERRORS = 4,      /* `config_errors` may have changed. */
-	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
-	PLAN_LABELS = 16,     /* `label_keys` changed. */
-	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
-	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
-	PLAN_DECISIONS = 128, /* `decisions` changed. */
-	PLAN_READ_POD = 256,  /* GET this speaker's Pod and call plan_recv_pod(). */
-	PLAN_FAULTS = 512,    /* plan_health_report() changed, but no node's state did. */
-	PLAN_STATUSES = 1024, /* Any ServiceBGPStatus may be outdated. Handled within the plan. */
+	PLAN_PEERS = 1,        /* The BGP peers or plan_bfd_sessions() may have changed. */
+	PLAN_ROUTES = 2,       /* The peers or routes for frr-k8s may have changed. */
+	PLAN_ERRORS = 4,       /* `config_errors` may have changed. */
+	PLAN_NODES = 8,        /* Other Nodes must be listed again. */
+	PLAN_LABELS = 16,      /* `label_keys` changed. */
+	PLAN_SHARES = 32,      /* The nodes used by spreadConnections may have changed. */
+	PLAN_HEALTH = 64,      /* plan_health_report() or a node's state may have changed. */
+	PLAN_DECISIONS = 128,  /* `decisions` changed. */
+	PLAN_READ_POD = 256,   /* GET this speaker's Pod and call plan_recv_pod(). */
+	PLAN_FAULTS = 512,     /* plan_health_report() changed, but no node's state did. */
+	PLAN_STATUSES = 1024,  /* Any ServiceBGPStatus may be outdated. Handled within the plan. */
+	PLAN_LIFECYCLE = 2048, /* The state changed, or the speaker is still not ready. */
 };
 
 struct plan_context {
@@ -56,11 +58,9 @@ struct plan_context {
 	struct node_detail detail;
 	size_t n_nodes; /* cached Nodes, as of the last computation of the eligible nodes */
 	struct outbox *outbox;
+	struct lifecycle lifecycle;
 	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
 	bool just_booted;   /* See vip_input. */
-	bool first_pass_done;
-	/* The peers know that this speaker is ready, and it has their claims as of that time. */
-	bool joined;
 	/*
 	 * VIP owners are chosen with MetalLB's hash election; see node_health_use_hash_election().
 	 */

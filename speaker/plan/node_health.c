@@ -156,7 +156,8 @@ void node_health_publish(struct node_health *n, usec_t now)
 	const struct health_node *self = health_self(ctx->health);
 	const struct node *object = cache_find(ctx->cache, API_NODE, NULL, self->name);
 	const char *link = vips_down_link(ctx->vips);
-	struct node_status status = {n->phase, link_monitor_faults(&n->links, now)};
+	struct node_status status = {lifecycle_phase(&ctx->lifecycle),
+				     link_monitor_faults(&n->links, now)};
 
 	status.faults |= checks_faults(ctx->checks);
 	if (n->failed_link_tests >= LINK_TESTS)
@@ -333,7 +334,7 @@ struct strs node_health_eligible(const struct node_health *n, struct arena *a)
 	const struct health_node *peer;
 	size_t count = 0;
 
-	if (n->phase != PHASE_SHUTDOWN)
+	if (lifecycle_phase(&n->ctx->lifecycle) != PHASE_SHUTDOWN)
 		names[count++] = n->ctx->opt->node_name;
 	for (size_t pos = 0; (peer = health_next_peer(n->ctx->health, &pos));)
 		if (is_eligible(n->ctx, peer))

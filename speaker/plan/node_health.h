@@ -17,7 +17,6 @@ struct node_health {
 	void *user;
 
 	/* Input fields. Call node_health_publish() after changing any of these fields. */
-	enum node_phase phase;
 	bool flow_forwarding;
 
 	/* Output fields, which the caller clears after handling them. */

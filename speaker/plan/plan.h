@@ -115,7 +115,7 @@ void plan_tick(struct plan *p, usec_t now);
 /* Returns when to call plan_tick(); 0 if work is pending. */
 usec_t plan_deadline(const struct plan *p);
 
-/* Starts a graceful shutdown. The node keeps announcing during the handover. */
+/* Starts a graceful shutdown; call it once. The node keeps announcing during the handover. */
 void plan_shutdown(struct plan *p, usec_t now);
 /* Reports whether peers have been notified and any VIP release or BGP drain is complete. */
 bool plan_can_exit(const struct plan *p);
@@ -123,6 +123,8 @@ bool plan_can_exit(const struct plan *p);
 void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now);
 /* Returns when to exit even if plan_can_exit() is still false, or USEC_NEVER. */
 usec_t plan_exit_deadline(const struct plan *p);
+/* Ends the lifecycle, before the process exits. Only the outbox may be used afterward. */
+void plan_stop(struct plan *p);
 
 /* ---- outputs ---- */
 
@@ -153,11 +155,8 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 
 /* Reports whether the BGP backend has this node's peers, with their passwords and routes. */
 bool plan_is_configured(const struct plan *p);
-/*
- * Reports whether all Services have been planned and the BGP sessions have converged (see
- * sessions_are_converged()). Once true, the result stays true.
- */
-bool plan_is_ready(struct plan *p, usec_t now);
+/* Reports whether the speaker has reached LIFECYCLE_READY. Once true, the result stays true. */
+bool plan_is_ready(const struct plan *p);
 
 struct plan_stats {
 	uint64_t updates;            /* configuration builds plus Service reconciliations */

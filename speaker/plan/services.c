@@ -41,7 +41,6 @@ struct services {
 	const struct announce_view *view;
 	struct table states; /* Service key -> per-Service state */
 	size_t n_acquired;
-	bool frozen;
 };
 
 static struct service_state *state_of(struct services *s, const char *key)
@@ -474,7 +473,7 @@ static void first_announcement_update(struct services *s, const char *key,
 		*last = d->ips[i];
 	}
 	state->has_endpoints = d->counts->n_serving > 0;
-	if (s->ctx->first_pass_done && state->has_endpoints && !was_announceable)
+	if (lifecycle_has_planned(&s->ctx->lifecycle) && state->has_endpoints && !was_announceable)
 		state->first_announcement = now + RULES_WAIT;
 }
 
@@ -588,7 +587,7 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
 		struct service_vip v = {s->ctx, in, d->pools[i], &ips[i], a, d->counts};
 		/* At startup, the routers may still have the route of the previous speaker. */
-		bool advertised = !s->ctx->first_pass_done ||
+		bool advertised = !lifecycle_has_planned(&s->ctx->lifecycle) ||
 				  (old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]));
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
@@ -615,7 +614,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	struct announce_decision d;
 	struct announce_service in;
 
-	if (s->frozen)
+	if (s->ctx->lifecycle.stop == LIFECYCLE_RESTARTING)
 		return;
 	bool exists = decide(s, key, a, &in, &d);
 
@@ -666,7 +665,7 @@ void services_updated(struct services *s, const char *key, const struct service 
 {
 	const struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (before || s->ctx->first_pass_done)
+	if (before || lifecycle_has_planned(&s->ctx->lifecycle))
 		new_vips_update(s, key, before, after);
 	for (size_t i = 0; before && applied && i < applied->d.l2.n_ips; i++) {
 		const char *primary = vips_services(s->ctx->vips, &applied->d.ips[i]).items[0];
@@ -701,9 +700,8 @@ size_t services_take_acquired(struct services *s)
 	return n;
 }
 
-void services_freeze(struct services *s)
+void services_flush_events(struct services *s)
 {
-	s->frozen = true;
 	table_for_each (&s->ctx->decisions, e)
 		pending_event_emit(s, e->key, e->value, USEC_NEVER);
 }

@@ -44,7 +44,7 @@ size_t services_take_acquired(struct services *s);
  */
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after);
-/* Prepares a graceful restart: emits the pending Events and stops all elections. */
-void services_freeze(struct services *s);
+/* Emits the pending Events, before a graceful restart stops all elections. */
+void services_flush_events(struct services *s);
 
 #endif

@@ -82,7 +82,7 @@ static void wait_begin(struct serving *serving, const char *key, struct local_se
 		       const struct announce_decision *d, usec_t now)
 {
 	/* A starting speaker resumes the announcements of its predecessor, whose wait is over. */
-	if (!serving->ctx->first_pass_done) {
+	if (!lifecycle_has_planned(&serving->ctx->lifecycle)) {
 		s->wait_end = 0;
 		return;
 	}

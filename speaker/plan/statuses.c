@@ -44,7 +44,8 @@ static void proto_enqueue(struct statuses *st, const struct status_protocol *pro
 			  const char *service)
 {
 	/* Existing objects are kept until all Services have been planned. */
-	if (!st->ctx->first_pass_done || !cache_is_listed(st->ctx->cache, proto->kind))
+	if (!lifecycle_has_planned(&st->ctx->lifecycle) ||
+	    !cache_is_listed(st->ctx->cache, proto->kind))
 		return;
 	_cleanup_free_ char *key = xasprintf("%s %s", proto->prefix, service);
 

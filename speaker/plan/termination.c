@@ -32,15 +32,13 @@ static usec_t wait_time(const struct pod *pod)
 
 void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now)
 {
-	*t = (struct termination){.begun = true,
-				  .begun_at = now,
-				  .give_up_at = now + wait_time(own_pod(ctx)),
-				  .read_at = now};
+	*t = (struct termination){
+		.begun_at = now, .give_up_at = now + wait_time(own_pod(ctx)), .read_at = now};
 }
 
 static bool is_pending(const struct termination *t)
 {
-	return t->begun && t->cause == TERMINATION_UNKNOWN;
+	return t->cause == TERMINATION_UNKNOWN;
 }
 
 static void decide(struct termination *t, const struct plan_context *ctx,

@@ -19,14 +19,13 @@ enum termination_cause {
 
 /* Zero until termination_begin(). Times are monotonic. */
 struct termination {
-	bool begun;
 	enum termination_cause cause; /* Once known, the cause does not change. */
 	usec_t begun_at, decided_at;
 	usec_t give_up_at; /* when to stop waiting for the API server */
 	usec_t read_at;    /* when to read the pod again */
 };
 
-/* Starts the classification when the signal arrives. Call termination_tick() next. */
+/* Starts the classification when the signal arrives. Call it before the other functions. */
 void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now);
 /*
  * Evaluates the cache and the timers. Returns true if the caller must send a GET request for this

@@ -158,7 +158,8 @@ static struct fitness assess(void *user, const char *name)
 	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
 		f.presence = PRESENCE_NONE;
 	/* The peers ignore the claims of a starting speaker, so it may keep VIPs but take none. */
-	if (f.presence == PRESENCE_ACTIVE && node == health_self(h) && !c->v->ctx->joined)
+	if (f.presence == PRESENCE_ACTIVE && node == health_self(h) &&
+	    !lifecycle_has_joined(&c->v->ctx->lifecycle))
 		f.presence = PRESENCE_RESTARTING;
 	return f;
 }
@@ -542,7 +543,8 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_new = request->is_new && new_vips_yield(c->v),
 		.is_proxy = is_proxy(c),
-		.cold_start = !ctx->first_pass_done || c->now - ctx->ready_since < START_WAIT,
+		.cold_start = !lifecycle_has_planned(&ctx->lifecycle) ||
+			      c->now - ctx->ready_since < START_WAIT,
 		.just_booted = ctx->just_booted,
 		/* The peers return one by one, so a majority is no evidence against the rest. */
 		.quorum = health_is_rejoining(ctx->health) ? QUORUM_MINORITY
@@ -563,7 +565,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		 * If this node and another both have a ServiceL2Status, the other node took over
 		 * while this one was down.
 		 */
-		if (!ctx->first_pass_done && (!in.last_owner || !own))
+		if (!lifecycle_has_planned(&ctx->lifecycle) && (!in.last_owner || !own))
 			in.last_owner = node;
 	}
 	/* A muted node has served no client, even if it reaches the API server. */

@@ -106,7 +106,7 @@ void report_format(const struct report *r, usec_t now, struct buf *out)
 {
 	struct json_object *o =
 		json_new("{'node':%s, 'version':%s, 'ready':%p, 'health':%p}", r->opt->node_name,
-			 metallb_version, json_boolean(plan_is_ready(r->plan, now)),
+			 metallb_version, json_boolean(plan_is_ready(r->plan)),
 			 plan_health_report(r->plan, true));
 
 	interfaces_add(r, o);

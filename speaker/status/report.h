@@ -11,7 +11,7 @@
 
 struct report {
 	const struct speaker_options *opt;
-	struct plan *plan;
+	const struct plan *plan;
 	const struct links *links;
 	const struct bgp_router *router; /* or NULL */
 	const struct bfd *bfd;           /* or NULL */

@@ -34,7 +34,7 @@ static void readiness_tick(struct sim *s, unsigned i)
 {
 	struct host *n = &s->nodes[i];
 	bool stalled = n->speaker && n->stalled_until - s->now > S;
-	bool ready = n->speaker && !stalled && !n->off && plan_is_ready(n->speaker->plan, s->now);
+	bool ready = n->speaker && !stalled && !n->off && plan_is_ready(n->speaker->plan);
 
 	if (ready == n->ready) {
 		n->ready_at = 0;

@@ -213,13 +213,13 @@ static void test_readiness_awaits_passwords(void **ctx)
 	    "{'metadata':{'namespace':'" NS "','name':'locked'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'192.0.2.99','passwordSecret':{'name':'key'}}}");
 	run(lab, 60 * S);
-	assert_false(plan_is_ready(lab->plan, lab->now));
+	assert_false(plan_is_ready(lab->plan));
 	/* An empty entry marks a missing Secret, which must not block a rollout. */
 	put(lab, API_SECRET,
 	    "{'metadata':{'namespace':'" NS "','name':'metallb-speaker-passwords'},"
 	    "'data':{'key':''}}");
 	run(lab, 60 * S);
-	assert_true(plan_is_ready(lab->plan, lab->now));
+	assert_true(plan_is_ready(lab->plan));
 	lab_free(lab);
 }
 
@@ -232,10 +232,11 @@ static void test_denied_pod_watch_stops_the_rollout(void **ctx)
 	run(lab, 60 * S);
 	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 	assert_true(plan_stats(lab->plan).reports_pods_forbidden);
-	assert_false(plan_is_ready(lab->plan, lab->now));
+	assert_false(plan_is_ready(lab->plan));
 	plan_set_pod_watch(lab->plan, POD_WATCH_OK, lab->now);
 	assert_false(plan_stats(lab->plan).reports_pods_forbidden);
-	assert_true(plan_is_ready(lab->plan, lab->now));
+	run(lab, 1 * S);
+	assert_true(plan_is_ready(lab->plan));
 	lab_free(lab);
 }
 
@@ -250,7 +251,7 @@ static void test_denied_pod_watch_leaves_our_own_pod_ready(void **ctx)
 	run(lab, 60 * S);
 	plan_set_pod_watch(lab->plan, POD_WATCH_FORBIDDEN, lab->now);
 	assert_true(plan_stats(lab->plan).reports_pods_forbidden);
-	assert_true(plan_is_ready(lab->plan, lab->now));
+	assert_true(plan_is_ready(lab->plan));
 	lab_free(lab);
 }
 
@@ -266,7 +267,7 @@ static void test_outage_neither_starts_nor_ends_a_denial_of_the_pod_watch(void *
 		run(lab, 60 * S);
 		plan_set_pod_watch(lab->plan, POD_WATCH_FAILED, lab->now);
 		assert_int_equal(plan_stats(lab->plan).reports_pods_forbidden, denied);
-		assert_int_equal(plan_is_ready(lab->plan, lab->now), !denied);
+		assert_int_equal(plan_is_ready(lab->plan), !denied);
 		lab_free(lab);
 	}
 }
@@ -760,9 +761,10 @@ static void test_peers(void **ctx)
 	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
 	/* The speaker is not Ready until the session is established or the wait times out. */
-	assert_false(plan_is_ready(lab->plan, lab->now));
+	assert_false(plan_is_ready(lab->plan));
 	plan_set_frrk8s(lab->plan, true, true);
-	assert_true(plan_is_ready(lab->plan, lab->now + 11 * S));
+	run(lab, 11 * S);
+	assert_true(plan_is_ready(lab->plan));
 	lab_free(lab);
 }
 
@@ -785,7 +787,8 @@ static void test_peer_edited_into_a_duplicate_stops_the_rollout(void **ctx)
 		    "'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
 		run(lab, 50 * MS);
 		bgp_peer_checked(bgp_router_find(&lab->router, "second"), "first", NULL, lab->now);
-		assert_int_equal(plan_is_ready(lab->plan, lab->now + 60 * S), !had_session);
+		run(lab, 60 * S);
+		assert_int_equal(plan_is_ready(lab->plan), !had_session);
 		lab_free(lab);
 	}
 }
@@ -803,7 +806,8 @@ static void test_session_not_restored(void **ctx)
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
 	run(lab, 50 * MS);
-	assert_false(plan_is_ready(lab->plan, lab->now + 60 * S));
+	run(lab, 60 * S);
+	assert_false(plan_is_ready(lab->plan));
 	run(lab, 20 * MS);
 	expect_event(lab, "BGPSessionNotRestored " NS "/good");
 	lab_free(lab);
@@ -833,7 +837,8 @@ static void test_session_of_frr_k8s_not_restored(void **ctx)
 		if (cases[i].takeover)
 			bgp_router_take_over(&lab->router);
 		bgp_peer_checked(bgp_router_find(&lab->router, "tor"), "", NULL, lab->now);
-		assert_int_equal(plan_is_ready(lab->plan, lab->now + 60 * S), cases[i].ready);
+		run(lab, 60 * S);
+		assert_int_equal(plan_is_ready(lab->plan), cases[i].ready);
 		lab_free(lab);
 	}
 }
@@ -852,7 +857,8 @@ static void test_restart_note_is_dropped_when_ready(void **ctx)
 	sessions_set_restart_note(plan_context(lab->plan)->sessions,
 				  &(struct restart_note){0, {names, 1}});
 	run(lab, 50 * MS);
-	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
+	run(lab, 60 * S);
+	assert_true(plan_is_ready(lab->plan));
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
