@@ -366,14 +366,14 @@ def measure_cluster(options):
 
 
 def report(name, usual, large):
-    """Prints the results of a case. Returns its growth factor and its label."""
+    """Prints the results of a case. Returns its growth factor, its name, and whether the factor is a lower bound."""
     bound = " (at least)" if large.killed else ""
     print_result("plugin", f"{name}, usual size", "s", [usual.total])
     print_result("plugin", f"{name}, ten times{bound}", "s", [large.total])
     print_result("plugin", f"{name}, growth{bound}", "ratio", [large.total / usual.total])
     if name.partition(":")[0] in CLUSTER:
         print_result("plugin", f"{name}, growth without children{bound}", "ratio", [large.own / usual.own])
-    return large.total / usual.total, name + bound
+    return large.total / usual.total, name, large.killed
 
 
 def main():
@@ -388,8 +388,9 @@ def main():
     factors = [report(*case) for cases in (measure_files(options), measure_cluster(options)) for case in cases]
     if not factors:
         parser.error("no case matches")
-    factor, name = max(factors)
-    print_result("plugin", f"worst growth, {name}", "ratio", [factor])
+    factor, name, _ = max(factors)
+    n_killed = sum(killed for _, _, killed in factors)
+    print_result("plugin", f"worst growth, {name}" + (f" (at least: {n_killed} cases hit the limit)" if n_killed else ""), "ratio", [factor])
 
 
 if __name__ == "__main__":
