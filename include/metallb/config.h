@@ -82,7 +82,7 @@ struct config_pool {
 	bool restricts_namespaces; /* namespaces are named or selected, even if none exists */
 	/*
 	 * The namespaces that are listed by name or match a selector, sorted and without
-	 * duplicates.
+	 * duplicates. Pools can share the array.
 	 */
 	struct strs namespaces;
 	/*

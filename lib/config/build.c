@@ -122,6 +122,7 @@ static void build_fini(struct build *b)
 	nodes_fini(b);
 	label_index_fini(&b->pool_labels);
 	label_index_fini(&b->namespace_labels);
+	table_fini(&b->namespace_sets);
 	table_fini(&b->known_peers);
 	table_fini(&b->aliases);
 	table_fini(&b->pool_names);

@@ -99,7 +99,8 @@ struct build {
 	struct table pool_names, peer_names, bfd_names;
 	struct table known_peers; /* names of all peers, even rejected ones */
 	struct label_index pool_labels, namespace_labels;
-	struct pool_build *pools; /* sorted by name after build_pools() */
+	struct table namespace_sets; /* matched and named namespaces -> struct strs */
+	struct pool_build *pools;    /* sorted by name after build_pools() */
 	size_t n_pools;
 	struct peer_build *peers;
 	size_t n_peers;

@@ -6,25 +6,46 @@
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/buf.h"
+#include "metallb/xalloc.h"
 
-/* Returns the named and selected namespaces, sorted and deduplicated. */
-static struct strs resolve_namespaces(struct build *b, const struct ipaddresspool *p)
+/* Returns the named namespaces and those in the bitmap, sorted and deduplicated. */
+static struct strs list_namespaces(struct build *b, const struct strs *named, const uint64_t *bits)
 {
-	const struct objects *o = b->objs;
-	size_t n = p->namespaces.n;
-	const char **names = arena_calloc(b->scratch, n + o->n_namespaces, sizeof(*names));
-	uint64_t *bits = arena_calloc(b->scratch, b->namespace_labels.n_words, sizeof(*bits));
+	_cleanup_free_ const char **names =
+		xcalloc(named->n + b->objs->n_namespaces + 1, sizeof(*names));
+	size_t n = 0;
 
-	for (size_t i = 0; i < n; i++)
-		names[i] = p->namespaces.items[i];
-	if (p->namespace_selectors.n > 0)
-		label_index_match(b, &b->namespace_labels, &p->namespace_selectors, bits);
-	for (size_t i = 0; i < o->n_namespaces; i++)
-		if (bits[i / 64] >> (i % 64) & 1)
-			names[n++] = o->namespaces[i]->obj.meta.name;
+	for (; n < named->n; n++)
+		names[n] = named->items[n];
+	for (size_t i = 0; i < b->namespace_labels.n_words; i++)
+		for (uint64_t word = bits[i]; word; word &= word - 1)
+			names[n++] = b->objs->namespaces[i * 64 + (size_t)__builtin_ctzll(word)]
+					     ->obj.meta.name;
 	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
 
 	return strs_copy(b->arena, &sorted);
+}
+
+/* Returns the pool's namespaces. Pools that name and select the same namespaces share one list. */
+static struct strs resolve_namespaces(struct build *b, const struct ipaddresspool *p)
+{
+	_cleanup_free_ uint64_t *bits = xcalloc(b->namespace_labels.n_words, sizeof(*bits));
+	_cleanup_(buf_fini) struct buf key = {0};
+
+	if (p->namespace_selectors.n > 0)
+		label_index_match(b, &b->namespace_labels, &p->namespace_selectors, bits);
+	buf_add(&key, bits, b->namespace_labels.n_words * sizeof(*bits));
+	for (size_t i = 0; i < p->namespaces.n; i++)
+		buf_add(&key, p->namespaces.items[i], strlen(p->namespaces.items[i]) + 1);
+	struct strs *set = table_find_n(&b->namespace_sets, key.data, key.len);
+
+	if (!set) {
+		set = arena_alloc(b->scratch, sizeof(*set));
+		*set = list_namespaces(b, &p->namespaces, bits);
+		table_set_n(&b->namespace_sets, key.data, key.len, set);
+	}
+	return *set;
 }
 
 static bool build_allocation(struct build *b, const struct ipaddresspool *p,
@@ -138,7 +159,6 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 {
 	bool all = names->n == 0 && selectors->n == 0;
 	struct strs sorted = strs_sorted(b->scratch, names);
-	uint64_t *bits = arena_calloc(b->scratch, b->pool_labels.n_words, sizeof(*bits));
 
 	for (size_t i = 0; i < sorted.n; i++) {
 		struct pool_build *p = table_find(&b->pool_names, sorted.items[i]);
@@ -150,8 +170,11 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 			build_warn(b, obj, "spec.ipAddressPools", "IPAddressPool %s not found",
 				   sorted.items[i]);
 	}
-	if (all || selectors->n > 0)
-		label_index_match(b, &b->pool_labels, selectors, bits);
+	if (!all && selectors->n == 0)
+		return;
+	uint64_t *bits = arena_calloc(b->scratch, b->pool_labels.n_words, sizeof(*bits));
+
+	label_index_match(b, &b->pool_labels, selectors, bits);
 	for (size_t i = 0; i < b->n_pools; i++) {
 		struct pool_build *p = &b->pools[i];
 
