@@ -62,6 +62,7 @@ struct allocator {
 	struct pool_list generic;  /* autoAssign, no serviceAllocation; by name */
 	struct pool_list selector; /* autoAssign, serviceAllocation without namespaces */
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
+	struct table ns_lists;     /* owns the values of `by_ns`, which namespaces can share */
 	struct network_ips network;
 	struct network_ips unusable; /* the part of `network` in pools that is never chosen */
 	struct table allocations;    /* key -> allocation */

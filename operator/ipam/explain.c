@@ -15,7 +15,7 @@
 static void explain_selection(const struct pool *p, const struct alloc_service *svc,
 			      struct buf *out)
 {
-	if (p->cfg->namespaces.n > 0 && !strs_contains(&p->cfg->namespaces, svc->ns))
+	if (p->cfg->namespaces.n > 0 && !strs_bsearch(&p->cfg->namespaces, svc->ns))
 		buf_add_str(out, "namespace not selected");
 	else if (p->cfg->service_selectors.n > 0)
 		buf_add_str(out, "labels not selected");
@@ -124,7 +124,9 @@ enum alloc_obstacle allocator_explain(struct allocator *a, const struct alloc_se
 		if (by_name && strcmp(constraints->pool, p->cfg->name) != 0)
 			continue;
 		buf_clear(&part);
-		buf_printf(&part, "%spool %s: ", out->len > start ? "; " : "", p->cfg->name);
+		buf_add_str(&part, out->len > start ? "; pool " : "pool ");
+		buf_add_str(&part, p->cfg->name);
+		buf_add_str(&part, ": ");
 		explain_pool(a, p, svc, by_name, fam, &highest, &part);
 		if (out->len - start + part.len + SUFFIX_MAX > max) {
 			if (!by_name)

@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "metallb/multimap.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/choose.h"
 
@@ -24,6 +25,18 @@ static void pool_list_add(struct pool_list *l, struct pool *p)
 	l->items[l->n++] = p;
 }
 
+/* Frees a table whose values are pool lists. */
+static void pool_lists_fini(struct table *lists)
+{
+	table_for_each (lists, e) {
+		struct pool_list *l = e->value;
+
+		free(l->items);
+		free(l);
+	}
+	table_fini(lists);
+}
+
 void allocator_free_pools(struct allocator *a)
 {
 	for (size_t i = 0; i < a->n_pools; i++) {
@@ -36,11 +49,7 @@ void allocator_free_pools(struct allocator *a)
 	free(a->range_index);
 	free(a->generic.items);
 	free(a->selector.items);
-	table_for_each (&a->by_ns, e) {
-		struct pool_list *l = e->value;
-
-		free(l->items);
-	}
+	pool_lists_fini(&a->ns_lists);
 	table_fini(&a->by_ns);
 	a->pools = a->unclaimed = NULL;
 	a->range_index = NULL;
@@ -48,7 +57,7 @@ void allocator_free_pools(struct allocator *a)
 	a->n_pools = a->n_ranges = 0;
 }
 
-/* Indexes an autoAssign pool by the Services it can match, to avoid scanning all pools. */
+/* Indexes an autoAssign pool that has no namespaces, to avoid scanning all pools. */
 static void index_pool(struct allocator *a, struct pool *p)
 {
 	const struct config_pool *c = p->cfg;
@@ -61,11 +70,55 @@ static void index_pool(struct allocator *a, struct pool *p)
 	}
 	if (c->namespaces.n == 0 && c->service_selectors.n > 0)
 		pool_list_add(&a->selector, p);
-	for (size_t i = 0; i < c->namespaces.n; i++) {
-		struct pool_list *l = table_ensure(&a->by_ns, c->namespaces.items[i], sizeof(*l));
+}
 
-		pool_list_add(l, p);
+/* Returns the pools of all these pool lists in allocation order. Equal inputs share the result. */
+static struct pool_list *merge_groups(struct allocator *a, struct multimap_list groups)
+{
+	size_t size = groups.n * sizeof(*groups.items);
+	struct pool_list *merged = table_find_n(&a->ns_lists, groups.items, size);
+
+	if (merged)
+		return merged;
+	merged = xcalloc(1, sizeof(*merged));
+	for (size_t i = 0; i < groups.n; i++) {
+		const struct pool_list *group = groups.items[i];
+
+		for (size_t k = 0; k < group->n; k++)
+			pool_list_add(merged, group->items[k]);
 	}
+	pool_list_sort(merged);
+	table_set_n(&a->ns_lists, groups.items, size, merged);
+	return merged;
+}
+
+/*
+ * Fills a->by_ns. Pools that share one list of namespaces form a group, so that many pools for many
+ * namespaces do not cost their product.
+ */
+static void index_namespaces(struct allocator *a)
+{
+	_cleanup_(pool_lists_fini) struct table groups = {
+		0}; /* bytes of struct strs -> pool_list */
+	_cleanup_(multimap_fini) struct multimap groups_of_ns = {0};
+
+	for (struct pool *p = a->pools; p < a->pools + a->n_pools; p++) {
+		const struct strs *namespaces = &p->cfg->namespaces;
+
+		if (!p->cfg->auto_assign || !p->cfg->has_allocation)
+			continue;
+		struct pool_list *group = table_find_n(&groups, namespaces, sizeof(*namespaces));
+
+		if (!group) {
+			group = xcalloc(1, sizeof(*group));
+			table_set_n(&groups, namespaces, sizeof(*namespaces), group);
+			for (size_t i = 0; i < namespaces->n; i++)
+				multimap_add(&groups_of_ns, namespaces->items[i], group);
+		}
+		pool_list_add(group, p);
+	}
+	table_for_each (&groups_of_ns.keys, e)
+		table_set(&a->by_ns, e->key, merge_groups(a, multimap_find(&groups_of_ns, e->key)));
 }
 
 static void init_pool(struct allocator *a, size_t i, const struct config_pool *cfg)
@@ -124,9 +177,7 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 	qsort(a->range_index, a->n_ranges, sizeof(*a->range_index), range_entry_cmp);
 	find_unusable(a);
 	pool_list_sort(&a->selector);
-	table_for_each (&a->by_ns, e) {
-		pool_list_sort(e->value);
-	}
+	index_namespaces(a);
 }
 
 /* Reports whether every IP of the allocation is still in a pool. */

@@ -202,8 +202,8 @@ static enum assigner_reason explain_pools(struct assigner_pass *p, size_t max, s
 		allocator_explain(p->as->alloc, &p->requester, &p->constraints, p->constraints.fam,
 				  max > 2 ? max - 2 : 0, &pools);
 
-	if (pools.len > 0)
-		buf_printf(out, ": %s", buf_str(&pools));
+	buf_add_str(out, pools.len > 0 ? ": " : "");
+	buf_add(out, pools.data, pools.len);
 	return reasons[obstacle];
 }
 

@@ -108,6 +108,31 @@ static void test_priorities(void **state)
 	}
 }
 
+/* A namespace gets its pools by priority, whether or not they share their list of namespaces. */
+static void test_shared_namespace_lists(void **state)
+{
+	static const char *const names[] = {"default", "other"};
+	struct alloc_service other = make_service("other/a", "", 80);
+	struct fixture f = {0};
+
+	(void)state;
+	add_pool(&f, "a", "10.0.0.0/31", NULL);
+	add_pool(&f, "b", "10.0.1.0/32", NULL);
+	add_pool(&f, "c", "10.0.2.0/32", NULL);
+	for (size_t i = 0; i < 3; i++) {
+		f.pools[i].has_allocation = true;
+		f.pools[i].namespaces = (struct strs){names, i == 1 ? 1 : 2};
+		f.pools[i].priority = 3 - (int64_t)i;
+	}
+	start(&f);
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.2.0");
+	other.ns = "other";
+	assert_string_equal(allocate(&f, other, v4), "10.0.0.0");
+	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.0");
+	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "10.0.0.1");
+	allocator_free(f.a);
+}
+
 /* An IP is a candidate for automatic allocation only if every rule allows it. */
 static void test_may_choose(void **state)
 {
@@ -214,6 +239,7 @@ int main(void)
 		cmocka_unit_test(test_legacy_ips),
 		cmocka_unit_test(test_blank_requested_ip),
 		cmocka_unit_test(test_priorities),
+		cmocka_unit_test(test_shared_namespace_lists),
 		cmocka_unit_test(test_may_choose),
 		cmocka_unit_test(test_buggy_ips_in_the_capacity),
 		cmocka_unit_test(test_explained_claims),
