@@ -16,17 +16,24 @@ static bool is_control(unsigned c)
 
 static void escape(const char *text, size_t len, bool prose, struct buf *out)
 {
+	size_t start = 0; /* of the unchanged text that is still to be appended */
+
 	for (size_t at = 0; at < len;) {
 		unsigned c;
 		size_t n = utf8_decode(text + at, len - at, &c);
 		bool is_padding = c == ' ' && (at == 0 || text[at - 1] == ' ');
+		bool is_escaped = n == 0 || is_control(c) || (prose && c > '~');
 
-		if (n == 0 || is_control(c) || (prose && c > '~'))
-			utf8_escape(text + at, n ? n : 1, out);
-		else if (!prose || !is_padding)
-			buf_add(out, text + at, n);
-		at += n ? n : 1;
+		n = n ? n : 1;
+		if (is_escaped || (prose && is_padding)) {
+			buf_add(out, text + start, at - start);
+			start = at + n;
+		}
+		if (is_escaped)
+			utf8_escape(text + at, n, out);
+		at += n;
 	}
+	buf_add(out, text + start, len - start);
 }
 
 void escape_text(const char *text, size_t len, struct buf *out)
