@@ -33,7 +33,7 @@ enum fact facts_frr_k8s_pods(const struct facts *f)
 
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
-	[FACT_CRDS] = {"crds", FACTS_DOCTOR, &kube_crds},
+	[FACT_CRDS] = {"crds", .resource = &kube_crds},
 	[FACT_STATE_CRD] = {"configurationstate-crd", FACTS_STATUS, &kube_crds, NULL,
 			    "configurationstates.metallb.io"},
 	[FACT_DEPLOYMENTS] = {"deployments", COMMON, &kube_deployments},

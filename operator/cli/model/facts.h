@@ -13,7 +13,7 @@
 /* Each fact is one object or a list, {"items": [...]}. */
 enum fact {
 	FACT_VERSION,     /* the API server's version */
-	FACT_CRDS,        /* all CustomResourceDefinitions */
+	FACT_CRDS,        /* those of facts.crds that are installed */
 	FACT_STATE_CRD,   /* the CRD of ConfigurationState */
 	FACT_DEPLOYMENTS, /* in all namespaces */
 	FACT_DAEMONSETS,  /* in all namespaces */

@@ -482,6 +482,29 @@ void fetch_dependent(struct fetch *fetch)
 	fetch_wait(fetch);
 }
 
+static void on_crd(void *user, const struct kube_result *r)
+{
+	struct request *q = user;
+	_cleanup_(json_putp) json_object *items =
+		r->ok ? json_new("[%p]", json_object_get(r->body)) : NULL;
+
+	if (!r->ok)
+		record_error(q, r);
+	add_items(&q->fetch->facts->results[FACT_CRDS], items);
+	request_finish(q);
+}
+
+/* Gets our CRDs by name, because those of other projects can add up to tens of megabytes. */
+static void fetch_crds(struct fetch *fetch)
+{
+	json_for_each (fetch->facts->crds, crd) {
+		struct request *q = request_new(fetch, FACT_CRDS);
+
+		q->ref = (struct kube_ref){&kube_crds, .name = kube_meta_str(crd, "name")};
+		kube_client_get(fetch->client, &q->ref, on_crd, q);
+	}
+}
+
 static bool parse_crds(struct json_object *list, struct err *err)
 {
 	for (size_t i = 0; i < embedded_crds_n; i++) {
@@ -538,6 +561,7 @@ static bool facts_fetch(struct kube_client *client, const char *ns, unsigned set
 	facts->crds = json_new("[]");
 	if (!parse_crds(facts->crds, err) || !review_permissions(&fetch, err))
 		return false;
+	fetch_crds(&fetch);
 	probe_webhook(&fetch);
 	fetch_sets(&fetch,
 		   (facts_have_metallb(facts) ? FACTS_MIGRATION : 0) |
