@@ -347,6 +347,10 @@ static void update_pending(struct assigner_pass *p, bool awaits_restore)
 	if (!pending) {
 		pending = xcalloc(1, sizeof(*pending));
 		table_set(&as->pending, p->requester.key, pending);
+	} else if (pending->is_unranked) {
+		pending->is_unranked = false;
+		table_set(&as->pending, p->requester.key,
+			  table_del(&as->pending, p->requester.key));
 	}
 	uint64_t n_emitted = 0;
 
@@ -429,6 +433,7 @@ void assigner_observe(struct assigner *as, const struct service *svc, usec_t wal
 void assigner_resync(struct assigner *as, const struct service **services, size_t n, usec_t wall)
 {
 	assigner_sort(services, n);
+	assigner_recall_pending(as, services, n);
 	for (size_t i = 0; i < n; i++) {
 		adopt(as, services[i]);
 		assigner_observe(as, services[i], wall);

@@ -21,6 +21,7 @@ struct assigner {
 /* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
 struct pending_events {
 	uint64_t emitted[ASSIGNER_EVENTS_MAX], next[ASSIGNER_EVENTS_MAX];
+	bool is_unranked; /* see assigner_recall_pending() */
 };
 
 struct assigner_pass {
@@ -90,6 +91,12 @@ usec_t assigner_assigned_at(const struct service *svc);
 void pass_store_sharing(struct assigner_pass *p);
 /* Sorts Services in the order that assigner_resync() describes. */
 void assigner_sort(const struct service **services, size_t n);
+/*
+ * Orders as->pending by the times in the Services' conditions, so that the order does not depend on
+ * how long this process has been running. A Service without such a time is unranked: it counts as
+ * newly pending at its next reconciliation.
+ */
+void assigner_recall_pending(struct assigner *as, const struct service *const *services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
 void pass_claim(struct assigner_pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */

@@ -164,6 +164,47 @@ void assigner_sort(const struct service **services, size_t n)
 		services[i] = ranked[i].svc;
 }
 
+/* Returns when the Service began to lack an IP, or 0 if its conditions show no such lack. */
+static usec_t pending_since(const struct service *svc)
+{
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *history = service_find_condition(svc, ASSIGNER_HISTORY);
+
+	if (c && strcmp(c->reason, assigner_reason_text(ASSIGNER_PARTIALLY_ALLOCATED)) == 0)
+		return history ? history->last_transition : c->last_transition;
+	return c && strcmp(c->status, "False") == 0 ? c->last_transition : 0;
+}
+
+void assigner_recall_pending(struct assigner *as, const struct service *const *services, size_t n)
+{
+	_cleanup_free_ struct ranked_service *ranked = xcalloc(n + 1, sizeof(*ranked));
+	_cleanup_(table_fini) struct table old = as->pending;
+	size_t n_pending = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		usec_t since = pending_since(services[i]);
+
+		if (since && assigner_manages(as, services[i]))
+			ranked[n_pending++] = (struct ranked_service){services[i], .since = since};
+	}
+	qsort(ranked, n_pending, sizeof(*ranked), ranked_service_cmp);
+	table_init(&as->pending);
+	for (size_t i = 0; i < n_pending; i++) {
+		const struct meta *meta = &ranked[i].svc->obj.meta;
+		_cleanup_free_ char *key = xasprintf("%s/%s", meta->namespace, meta->name);
+		struct pending_events *events = table_del(&old, key);
+
+		if (!events)
+			events = xcalloc(1, sizeof(*events));
+		events->is_unranked = false;
+		table_set(&as->pending, key, events);
+	}
+	table_for_each (&old, e) {
+		((struct pending_events *)e->value)->is_unranked = true;
+		table_set(&as->pending, e->key, e->value);
+	}
+}
+
 void pass_keep_foreign_status(struct assigner_pass *p, const struct alloc_info *before)
 {
 	struct assigner_result *out = p->out;

@@ -214,6 +214,47 @@ static void test_order(void **state)
 	expect_order(&a, &b);
 }
 
+/* A new leader knows from the conditions which Service has been pending longest. */
+static void test_pending_order(void **state)
+{
+	static const struct {
+		const char *name, *status;
+		enum assigner_reason reason;
+		usec_t changed, history_changed; /* 0: no history */
+	} cases[] = {
+		{"fourth", "False", ASSIGNER_POOL_EXHAUSTED, 400, 100},
+		{"allocated", "True", ASSIGNER_ALLOCATED, 100, 100},
+		{"third", "True", ASSIGNER_PARTIALLY_ALLOCATED, 100, 300},
+		{"second", "True", ASSIGNER_PARTIALLY_ALLOCATED, 200, 0},
+		{"first", "False", ASSIGNER_NO_MATCHING_POOL, 150, 0},
+	};
+	struct sample samples[ARRAY_SIZE(cases)];
+	const struct service *services[ARRAY_SIZE(cases)];
+	struct assigner *as = assigner_new("");
+	_cleanup_(buf_fini) struct buf order = {0};
+	const char *key;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct sample *s = &samples[i];
+
+		sample_init(s);
+		s->svc.type = "LoadBalancer";
+		s->svc.obj.meta.name = cases[i].name;
+		s->svc.n_conditions = cases[i].history_changed ? 2 : 1;
+		s->conditions[0].status = cases[i].status;
+		s->conditions[0].reason = assigner_reason_text(cases[i].reason);
+		s->conditions[0].last_transition = cases[i].changed;
+		s->conditions[1].last_transition = cases[i].history_changed;
+		services[i] = &s->svc;
+	}
+	assigner_recall_pending(as, services, ARRAY_SIZE(services));
+	for (size_t pos = 0; (key = assigner_next_pending(as, &pos));)
+		buf_printf(&order, " %s", key);
+	assert_string_equal(buf_str(&order), " ns/first ns/second ns/third ns/fourth");
+	assigner_free(as);
+}
+
 /* ---- pools ---- */
 
 static void ignore_change(void *user, enum api_kind kind, const char *key, void *before,
@@ -376,6 +417,7 @@ int main(void)
 		cmocka_unit_test(test_stored_status),
 		cmocka_unit_test(test_suppressed_writes),
 		cmocka_unit_test(test_order),
+		cmocka_unit_test(test_pending_order),
 		cmocka_unit_test(test_pool_status),
 		cmocka_unit_test(test_configuration_update),
 		cmocka_unit_test(test_node_update),
