@@ -16,7 +16,7 @@ add_library(cli_model_core STATIC checks/admission.c checks/aggregates.c
   model/last_move.c model/reported_health.c model/owners.c model/permissions.c model/retained.c
   model/rollouts.c model/routes.c model/sessions.c model/settings.c model/unannounced.c
   model/workloads.c output/escape.c output/fix.c output/words.c plan/announce.c plan/predict.c
-  plan/prediction.c plan/reported.c
+  plan/allocate.c plan/prediction.c plan/reported.c
   rebalance/rebalance_plan.c status/history.c status/summary.c status/text.c plan/notes.c)
 target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core
   render_core announce config api yaml kube_core base version PkgConfig::JSONC)

@@ -17,6 +17,7 @@
 struct assigner;
 
 #define ASSIGNER_EVENTS_MAX 8
+#define ASSIGNER_WRITES_MAX 64u /* concurrent Service status writes of the operator */
 /* Type of the Service condition that stores the allocation history; see ip_history.h. */
 #define ASSIGNER_HISTORY "metallb.io/AllocationHistory"
 /*
@@ -112,7 +113,8 @@ struct allocator *assigner_allocator(struct assigner *as);
 void assigner_set_config(struct assigner *as, const struct config *cfg);
 /*
  * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
- * then reconcile every Service, in this order.
+ * then reconcile every Service, in this order. Also reads from the Services' conditions how long
+ * each has been pending.
  *
  * If two Services conflict, the first keeps the IP. The order is: IPs that we assigned; the same,
  * but the Service's sharing key, ports or traffic policy changed since its last reconcile; IPs from
@@ -162,6 +164,13 @@ uint64_t assigner_state_hash(const struct service *svc, const struct assigner_re
  */
 bool assigner_patch(const struct service *svc, const struct assigner_result *r, bool conditions,
 		    usec_t wall, struct buf *out);
+/*
+ * Returns svc as the API server stores it after assigner_patch(), or NULL if svc is up to date. The
+ * result is allocated in `a` and borrows from svc. If the IPs change, its ingress entries have no
+ * other fields.
+ */
+const struct service *assigner_patched(const struct service *svc, const struct assigner_result *r,
+				       usec_t wall, struct arena *a);
 /*
  * Appends to `out` the services/status JSON patch (RFC 6902) that only removes the IPs that r takes
  * from svc, and lists those in `ips`. Returns false if there are none. The patch adds nothing to

@@ -2,7 +2,8 @@
 /*
  * Builds the merge patch (RFC 7386) that brings a Service's status subresource to the desired
  * state. The patch includes the resourceVersion, so the API server rejects it after a concurrent
- * change. Also builds the JSON patch that only removes IPs.
+ * change. Also builds the JSON patch that only removes IPs, and the Service that the merge patch
+ * yields.
  */
 #include <stdio.h>
 
@@ -12,6 +13,8 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/assigner_impl.h"
+
+#define OWN_CONDITIONS 3 /* Allocated, AllocationHistory and Shareable */
 
 static bool ingress_differs(const struct service *svc, const struct assigner_result *r)
 {
@@ -37,6 +40,8 @@ bool assigner_message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
 
+	if (strcmp(stored, wanted) == 0)
+		return false;
 	json_write(&a, "%s", stored);
 	json_write(&b, "%s", wanted);
 	return strcmp(buf_str(&a), buf_str(&b)) != 0;
@@ -85,11 +90,12 @@ bool assigner_conditions_differ(const struct service *svc, const struct assigner
 	return r->managed && (condition_differs(svc, r) || history_differs(svc, r));
 }
 
-static json_object *shareable_json(const struct service *svc, const struct assigner_result *r,
-				   usec_t wall)
+static struct api_condition shareable_condition(const struct service *svc,
+						const struct assigner_result *r, usec_t wall)
 {
 	const struct api_condition *current = service_find_condition(svc, ASSIGNER_SHAREABLE);
-	struct api_condition c = {
+
+	return (struct api_condition){
 		.type = ASSIGNER_SHAREABLE,
 		.status = "True",
 		.reason = "SharingKeySet",
@@ -97,43 +103,44 @@ static json_object *shareable_json(const struct service *svc, const struct assig
 		.last_transition =
 			current && current->last_transition ? current->last_transition : wall,
 	};
-
-	return api_condition_json(&c);
 }
 
-/* Returns all conditions, including other controllers', because a merge patch replaces lists. */
-static json_object *conditions_json(const struct service *svc, const struct assigner_result *r,
-				    usec_t wall)
+/*
+ * Returns all *n conditions, including other controllers', because a merge patch replaces lists.
+ * The list borrows the strings of svc and r. The caller frees it.
+ */
+static struct api_condition *desired_conditions(const struct service *svc,
+						const struct assigner_result *r, usec_t wall,
+						size_t *n)
 {
 	const struct api_condition *current =
 		service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
 	bool history = history_differs(svc, r);
-	json_object *list = json_new("[]");
+	struct api_condition *list = xcalloc(svc->n_conditions + OWN_CONDITIONS, sizeof(*list));
 
+	*n = 0;
 	for (size_t i = 0; i < svc->n_conditions; i++) {
 		if (&svc->conditions[i] == current ||
 		    strcmp(svc->conditions[i].type, ASSIGNER_SHAREABLE) == 0 ||
 		    (history && strcmp(svc->conditions[i].type, ASSIGNER_HISTORY) == 0))
 			continue;
-		json_append(list, "%p", api_condition_json(&svc->conditions[i]));
+		list[(*n)++] = svc->conditions[i];
 	}
-	if (history && r->history[0]) {
-		struct api_condition c = {
+	if (history && r->history[0])
+		list[(*n)++] = (struct api_condition){
 			.type = ASSIGNER_HISTORY,
 			.status = "True",
 			.reason = "ConfigurationChanged",
 			.message = r->history,
 			.last_transition = wall,
 		};
-
-		json_append(list, "%p", api_condition_json(&c));
-	}
 	if (r->condition.wanted) {
 		bool same =
 			current && strcmp(current->status, status) == 0 && current->last_transition;
 		usec_t changed = same ? current->last_transition : wall;
-		struct api_condition c = {
+
+		list[(*n)++] = (struct api_condition){
 			.type = SERVICE_CONDITION_ALLOCATED,
 			.status = status,
 			.reason = assigner_reason_text(r->condition.reason),
@@ -141,11 +148,21 @@ static json_object *conditions_json(const struct service *svc, const struct assi
 			.observed_generation = svc->obj.meta.generation,
 			.last_transition = r->condition.since ? r->condition.since : changed,
 		};
-
-		json_append(list, "%p", api_condition_json(&c));
 	}
 	if (r->sharing)
-		json_append(list, "%p", shareable_json(svc, r, wall));
+		list[(*n)++] = shareable_condition(svc, r, wall);
+	return list;
+}
+
+static json_object *conditions_json(const struct service *svc, const struct assigner_result *r,
+				    usec_t wall)
+{
+	size_t n;
+	_cleanup_free_ struct api_condition *conditions = desired_conditions(svc, r, wall, &n);
+	json_object *list = json_new("[]");
+
+	for (size_t i = 0; i < n; i++)
+		json_append(list, "%p", api_condition_json(&conditions[i]));
 	return list;
 }
 
@@ -240,4 +257,62 @@ bool assigner_removal_patch(const struct service *svc, const struct assigner_res
 		return false;
 	json_write(out, "%p", json_object_get(ops));
 	return true;
+}
+
+/* ---- the patched Service ---- */
+
+static void set_ingress(struct service *svc, const struct alloc_ips *ips, struct arena *a)
+{
+	static const char *const empty[ALLOC_IPS_MAX] = {"", ""};
+	const char **texts = arena_calloc(a, ips->n, sizeof(*texts));
+	char text[IP_STR_MAX];
+
+	for (size_t i = 0; i < ips->n; i++)
+		texts[i] = arena_strdup(a, ip_format(&ips->ip[i], text));
+	svc->ingress = (struct strs){texts, ips->n};
+	svc->ingress_hostnames = svc->ingress_json = (struct strs){empty, ips->n};
+	svc->ingress_proxied = false;
+}
+
+/* Removes the annotation if `value` is NULL. */
+static void set_annotation(struct service *svc, const char *key, const char *value, struct arena *a)
+{
+	const struct labels *old = &svc->obj.meta.annotations;
+	struct kv *items = arena_calloc(a, old->n + 1, sizeof(*items));
+	size_t i = 0, n = 0;
+
+	while (i < old->n && strcmp(old->items[i].key, key) < 0)
+		items[n++] = old->items[i++];
+	if (value)
+		items[n++] = (struct kv){key, arena_strdup(a, value)};
+	for (; i < old->n; i++)
+		if (strcmp(old->items[i].key, key) != 0)
+			items[n++] = old->items[i];
+	svc->obj.meta.annotations = (struct labels){items, n};
+}
+
+const struct service *assigner_patched(const struct service *svc, const struct assigner_result *r,
+				       usec_t wall, struct arena *a)
+{
+	if (!assigner_patch(svc, r, true, wall, NULL))
+		return NULL;
+	struct service *next = arena_memdup(a, svc, sizeof(*svc));
+
+	if (!r->keep_ips) {
+		set_annotation(next, ANNOTATION_FROM_POOL, r->pool, a);
+		set_annotation(next, ANNOTATION_LAST_IPS, r->last_ips, a);
+		if (ingress_differs(svc, r))
+			set_ingress(next, &r->ips, a);
+	}
+	if (!assigner_conditions_differ(svc, r))
+		return next;
+	_cleanup_free_ struct api_condition *conditions =
+		desired_conditions(svc, r, wall, &next->n_conditions);
+
+	for (size_t i = 0; i < next->n_conditions; i++) {
+		conditions[i].message = arena_strdup(a, conditions[i].message);
+		conditions[i].last_transition -= conditions[i].last_transition % USEC_PER_SEC;
+	}
+	next->conditions = arena_memdup(a, conditions, next->n_conditions * sizeof(*conditions));
+	return next;
 }

@@ -21,7 +21,6 @@
 #include "operator/services/write_conflicts.h"
 #include "operator/services/writes.h"
 
-#define WRITES_MAX 64u /* concurrent Service status writes */
 /* The queue key that triggers a retry of pending Services, after the keys queued before it. */
 #define PENDING_KEY ""
 
@@ -421,7 +420,7 @@ struct writer_spec reconcile_writer_spec(struct reconcile *r, enum reconcile_tar
 		.version = version,
 		.user = r,
 		.may_discard = true,
-		.in_flight_max = WRITES_MAX,
+		.in_flight_max = ASSIGNER_WRITES_MAX,
 	};
 }
 

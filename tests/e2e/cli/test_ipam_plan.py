@@ -2,10 +2,11 @@
 """`kubectl metallb plan --cluster` and `why` agree with the running operator and speakers."""
 
 import json
+import random
 import subprocess
 
 from tests.e2e.cli.plugin import PROGRAM, why
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, ingress_of
 from tests.e2e.layer2.announcements import EXCLUDE
 
 
@@ -38,6 +39,55 @@ def test_plan_overlays_files_on_the_cluster(lab):
     planned = plan(lab, "-", stdin=json.dumps(waiting))
     assert planned["held"]["addresses"] == [assigned]
     assert len(planned["waiting"]["addresses"]) == 1 and planned["waiting"]["addresses"] != [assigned]
+
+
+def edit_as_planned(lab, **spec):
+    """Previews an edit of the pool, applies it, and checks that the operator ends with the predicted IPs. Returns those IPs."""
+
+    def allocated():
+        return {item["metadata"]["name"]: ingress_of(item) for item in lab.api.list("Service", lab.namespace)}
+
+    planned = {name: item["addresses"] for name, item in plan(lab, "-", stdin=json.dumps(system("IPAddressPool", "pool", **spec))).items()}
+    lab.api.patch("IPAddressPool", "pool", {"spec": spec}, SYSTEM)
+    lab.wait(lambda: allocated() == planned, 20, f"the IPs {planned}")
+    # The prediction may be only an intermediate state. The operator reconciles a new Service after those that are queued.
+    for name in "marker1", "marker2":
+        lab.service(name, {"metallb.io/address-pool": "absent"})
+        wait_reconciled(lab, name)
+        lab.api.delete("Service", name, lab.namespace)
+    assert allocated() == planned
+    return planned
+
+
+def wait_reconciled(lab, name):
+    lab.wait(lambda: lab.get(name)["status"].get("conditions"), 20, f"the condition of {name}")
+
+
+def test_plan_predicts_random_pool_edits(lab):
+    """Each edit renumbers one family. No released IP stays in the pool, so the order of the operator's writes does not matter."""
+    rng, families = random.Random(1), (lab.cluster.plan.pool4, lab.cluster.plan.pool6)
+    ranges = [family(0, 3) for family in families]
+    lab.pool(addresses=ranges)
+    for number in range(6):
+        lab.service(f"s{number}", ipFamilies=[rng.choice(["IPv4", "IPv6"])], ipFamilyPolicy=rng.choice(["SingleStack", *2 * ["PreferDualStack"]]))
+        wait_reconciled(lab, f"s{number}")
+    counts = set()
+    for step in range(1, 9):
+        family = rng.randrange(2)
+        ranges[family] = families[family](16 * step, rng.randint(1, 6))
+        counts |= set(map(len, edit_as_planned(lab, addresses=ranges).values()))
+    assert counts == {0, 1, 2}
+
+
+def test_plan_predicts_a_second_reconciliation(lab):
+    """The older Service loses its IP, and is pending until the other Service has released the only remaining IP."""
+    lab.pool(addresses=[lab.cluster.plan.pool4(0, 2)])
+    for name in "first", "second":
+        lab.service(name)
+        (address,) = lab.wait_addresses(name)
+    lab.api.patch("Service", "first", {"metadata": {"labels": {"tier": "gold"}}}, lab.namespace)
+    planned = edit_as_planned(lab, addresses=[f"{address}/32"], serviceAllocation={"serviceSelectors": [{"matchLabels": {"tier": "gold"}}]})
+    assert planned == {"first": [address], "second": []}
 
 
 def test_services_that_share_an_address_are_elected_together():

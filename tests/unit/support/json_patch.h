@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The part of JSON Patch (RFC 6902) that the operator sends for Services, for models of the API
- * server.
+ * JSON merge patches, and the part of JSON Patch (RFC 6902) that the operator sends for Services,
+ * for models of the API server.
  */
 #ifndef TESTS_UNIT_SUPPORT_JSON_PATCH_H
 #define TESTS_UNIT_SUPPORT_JSON_PATCH_H
@@ -11,6 +11,20 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+
+/* Applies a JSON merge patch (RFC 7386). */
+static inline void json_merge_patch(json_object *target, json_object *patch)
+{
+	json_object_object_foreach(patch, key, value)
+	{
+		if (!value)
+			json_object_object_del(target, key);
+		else if (json_object_is_type(value, json_type_object))
+			json_merge_patch(json_child(target, key, "{}"), value);
+		else
+			json_object_object_add(target, key, json_object_get(value));
+	}
+}
 
 /* Applies a "test" operation, or the "remove" operation for an array element. */
 static inline bool json_patch_step(json_object *object, json_object *op)

@@ -136,20 +136,6 @@ static void operator_restart(void)
 
 /* ---- the API server ---- */
 
-/* Applies a JSON merge patch (RFC 7386). */
-static void merge(json_object *target, json_object *patch)
-{
-	json_object_object_foreach(patch, key, value)
-	{
-		if (!value)
-			json_object_object_del(target, key);
-		else if (json_object_is_type(value, json_type_object))
-			merge(json_child(target, key, "{}"), value);
-		else
-			json_object_object_add(target, key, json_object_get(value));
-	}
-}
-
 /* Patches a Service, creating it if necessary, and delivers the watch event. */
 static void edit(int k, const char *text)
 {
@@ -163,7 +149,7 @@ static void edit(int k, const char *text)
 			"{'metadata':{'namespace':%s, 'name':'web', 'uid':%s}, 'spec':{'type':"
 			"'LoadBalancer', 'clusterIP':'10.9.0.1', 'ports':[{'port':%d}]}}",
 			ns, ns, k == TENANT ? 81 : 80);
-	merge(c.services[k], patch);
+	json_merge_patch(c.services[k], patch);
 	snprintf(version, sizeof(version), "%u", ++c.version);
 	json_set(kube_json_get(c.services[k], "metadata"), "{'resourceVersion':%s}", version);
 	deliver(API_SERVICE, c.services[k]);
