@@ -260,19 +260,26 @@ static bool pass_validate_current(struct assigner_pass *p)
 	return true;
 }
 
-/* Adds the missing IP family to a PreferDualStack Service, from the pool of its existing IP. */
-static void pass_add_family(struct assigner_pass *p)
+/*
+ * Adds the missing IP family to a PreferDualStack Service, from the pool of its existing IP.
+ * Returns whether the Service got an IP.
+ */
+static bool pass_add_family(struct assigner_pass *p)
 {
+	struct alloc_ips single = p->current;
 	struct err err = {0};
 
 	if (p->current.n != 1 || p->constraints.policy != ALLOC_PREFER_DUAL || p->request.n > 0 ||
 	    !p->constraints.fam[FAM_V4] || !p->constraints.fam[FAM_V6])
-		return;
-	if (allocator_add_family(p->as->alloc, &p->requester, &p->constraints, &p->current, &err))
-		pass_event_allocated(p);
-	else
+		return false;
+	if (!allocator_add_family(p->as->alloc, &p->requester, &p->constraints, &p->current,
+				  &err)) {
 		pass_event(p, false, ASSIGNER_ADDITIONAL_FAILED,
 			   "failed to allocate an IP of the second family: %s", err.msg);
+		return false;
+	}
+	p->extended = single;
+	return true;
 }
 
 /* Fills in the result for a Service that has IPs. */
@@ -310,8 +317,11 @@ static void pass_run(struct assigner_pass *p)
 {
 	if (!pass_check_preconditions(p) || !pass_families(p) || !pass_validate_current(p))
 		return;
-	if (!pass_restore(p))
-		pass_add_family(p);
+	bool restored = pass_restore(p);
+
+	/* In a later pass, the order of the writes would decide which Service gets which IP. */
+	if (pass_add_family(p) || restored)
+		pass_event_allocated(p);
 	pass_allocate(p);
 }
 

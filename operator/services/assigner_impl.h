@@ -31,7 +31,8 @@ struct assigner_pass {
 	usec_t wall;
 	struct alloc_service requester;
 	struct alloc_constraints constraints;
-	struct alloc_ips current; /* the Service's IPs at this stage of the pass */
+	struct alloc_ips current;  /* the Service's IPs at this stage of the pass */
+	struct alloc_ips extended; /* the single IP to which this pass has added a family, if any */
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;

@@ -310,10 +310,7 @@ static bool restore_preferred(struct assigner_pass *p)
 
 bool pass_restore(struct assigner_pass *p)
 {
-	if (!(p->current.n > 0 ? restore_preferred(p) : replace_status(p)))
-		return false;
-	pass_event_allocated(p);
-	return true;
+	return p->current.n > 0 ? restore_preferred(p) : replace_status(p);
 }
 
 /*
@@ -421,6 +418,7 @@ void pass_store_history(struct assigner_pass *p)
 		add_status_to_history(p);
 		ip_history_promote(h, ip_history_find(h, ips), ip_history_find(h, &p->status));
 	}
+	ip_history_promote(h, ip_history_find(h, ips), ip_history_find(h, &p->extended));
 	for (size_t i = ip_history_find(h, ips); i-- > 0;)
 		if (is_forfeited(p, i))
 			ip_history_remove(h, i);
