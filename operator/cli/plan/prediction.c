@@ -119,7 +119,7 @@ json_object *prediction_json(const struct prediction *p)
 	if (svc->external_ips.n > 0)
 		json_set(o, "{'externalIPs':%p}", json_strings(&svc->external_ips));
 	if (p->pool)
-		json_set(o, "{'pool':%s}", p->pool);
+		json_set(o, "{'pool':%s}", *p->pool ? p->pool : NULL);
 	json_set(o, "{'reason'?:%s, 'reasonIsReported'?:%p}", p->reason,
 		 true_or_null(p->reason_is_reported));
 	json_set(o, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", owners_json(p),

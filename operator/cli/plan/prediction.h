@@ -33,7 +33,7 @@ struct predicted_route {
 struct prediction {
 	const struct cluster_service *service;
 	struct strs addresses;
-	const char *pool;   /* NULL if unknown */
+	const char *pool;   /* "" for none; NULL if unknown */
 	const char *reason; /* why allocation fails, or NULL */
 	bool reason_is_reported;
 
