@@ -286,6 +286,8 @@ struct config_options {
 	 * rejected in any conflict. May be NULL.
 	 */
 	const struct api_object *newest;
+	/* Objects created at or after this time are being admitted, like `newest`. 0: none. */
+	usec_t admitting_since;
 	struct config_history *history; /* read and then updated; may be NULL */
 };
 

@@ -5,10 +5,12 @@
  * equal peers, so a duplicate is rejected only at admission, or if it would give up another
  * session.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/config/build.h"
 #include "metallb/strs.h"
+#include "metallb/xalloc.h"
 
 static const char *neighbor(const struct bgppeer *p)
 {
@@ -85,29 +87,89 @@ static void reject_duplicate(struct build *b, struct peer_build *p, const struct
 			    other->in->obj.meta.name);
 }
 
+static bool is_being_admitted(const struct build *b, const struct api_object *obj)
+{
+	return obj == b->opt->newest ||
+	       (b->opt->admitting_since && obj->meta.created >= b->opt->admitting_since);
+}
+
 static void check_duplicate(struct build *b, struct peer_build *old, struct peer_build *p)
 {
 	if (!is_same_session(old->out, p->out) || !surely_share_node(b, old, p))
 		return;
-	if (&p->in->obj == b->opt->newest || replaces_session(b, p))
+	if (is_being_admitted(b, &p->in->obj) || replaces_session(b, p))
 		reject_duplicate(b, p, old);
 	else if (replaces_session(b, old) && build_previous_peer(b, p->in))
 		reject_duplicate(b, old,
 				 p); /* Both were edited, but `p` already had the session. */
 }
 
-static void check_against(struct build *b, struct peer_build *old, struct peer_build *p)
+/* Reports whether peers with different neighbors can conflict. */
+static bool all_pairs_matter(const struct build *b)
 {
-	if (b->opt->backend != BACKEND_FRR_K8S)
-		check_duplicate(b, old, p);
-	else
-		p->rejected = share_node(b, old, p) && !check_pair(b, old, p);
+	for (size_t i = 1; b->opt->backend == BACKEND_FRR_K8S && i < b->n_peers; i++)
+		if (b->peers[i].in->my_asn != b->peers[0].in->my_asn ||
+		    strcmp(b->peers[i].in->router_id, b->peers[0].in->router_id) != 0)
+			return true;
+	return false;
+}
+
+/* Peers that can conflict, in order of precedence. */
+struct peer_group {
+	struct peer_build **peers;
+	size_t n, cap;
+	struct node_set nodes;
+	struct peer_build all; /* stands for a peer on the nodes of all members */
+};
+
+static void group_add(struct build *b, struct peer_group *g, struct peer_build *p)
+{
+	size_t n_words = b->nodes.labels.n_words;
+
+	if (g->n == 0)
+		g->nodes.bits = arena_calloc(b->scratch, n_words, sizeof(*g->nodes.bits));
+	if (g->n == 0 || p->in->node_selectors.n == 0)
+		g->all = (struct peer_build){.in = p->in, .nodes = &g->nodes};
+	for (size_t i = 0; i < n_words; i++)
+		g->nodes.bits[i] |= p->nodes->bits[i];
+	ARRAY_GROW(g->peers, g->n, g->cap);
+	g->peers[g->n++] = p;
+}
+
+static void check_against_group(struct build *b, const struct peer_group *g, struct peer_build *p)
+{
+	bool frr_k8s = b->opt->backend == BACKEND_FRR_K8S;
+
+	if (g->n == 0 || !(frr_k8s ? share_node(b, &g->all, p) : surely_share_node(b, &g->all, p)))
+		return;
+	for (size_t i = 0; i < g->n && !p->rejected; i++) {
+		if (g->peers[i]->rejected)
+			continue;
+		if (frr_k8s)
+			p->rejected =
+				share_node(b, g->peers[i], p) && !check_pair(b, g->peers[i], p);
+		else
+			check_duplicate(b, g->peers[i], p);
+	}
 }
 
 void check_peer_pairs(struct build *b)
 {
-	for (size_t i = 1; i < b->n_peers; i++)
-		for (size_t j = 0; j < i && !b->peers[i].rejected; j++)
-			if (!b->peers[j].rejected)
-				check_against(b, &b->peers[j], &b->peers[i]);
+	struct table groups = {0}; /* neighbor -> struct peer_group */
+	bool one_group = all_pairs_matter(b);
+	char address[IP_STR_MAX];
+
+	for (size_t i = 0; i < b->n_peers; i++) {
+		struct peer_build *p = &b->peers[i];
+		const char *key = *p->in->peer_address ? ip_format(&p->out->address, address)
+						       : p->in->interface;
+		struct peer_group *g = table_ensure(&groups, one_group ? "" : key, sizeof(*g));
+
+		check_against_group(b, g, p);
+		if (!p->rejected)
+			group_add(b, g, p);
+	}
+	table_for_each (&groups, e)
+		free(((struct peer_group *)e->value)->peers);
+	table_fini(&groups);
 }

@@ -175,10 +175,11 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 	uint64_t *bits = arena_calloc(b->scratch, b->pool_labels.n_words, sizeof(*bits));
 
 	label_index_match(b, &b->pool_labels, selectors, bits);
-	for (size_t i = 0; i < b->n_pools; i++) {
-		struct pool_build *p = &b->pools[i];
+	for (size_t i = 0; i < b->pool_labels.n_words; i++)
+		for (uint64_t w = bits[i]; w; w &= w - 1) {
+			struct pool_build *p = &b->pools[i * 64 + (size_t)__builtin_ctzll(w)];
 
-		if ((bits[i / 64] >> (i % 64) & 1) && !strs_bsearch(&sorted, p->out->name))
-			fn(b, p, user);
-	}
+			if (!strs_bsearch(&sorted, p->out->name))
+				fn(b, p, user);
+		}
 }
