@@ -3,6 +3,8 @@
  * Validates a metallb.io object offline as the API server would: metadata, structural schema and
  * cross-field rules. MetalLB's CRDs express those rules in CEL; metallb-c's CRDs rely on this code.
  * Collects all errors with their field paths. No I/O.
+ *
+ * Of the built-in kinds, validates the metadata, and the spec of a Service.
  */
 #ifndef METALLB_SCHEMA_H
 #define METALLB_SCHEMA_H
@@ -38,7 +40,7 @@ struct schema_report {
 };
 
 /*
- * Validates a metallb.io object against the schema for its apiVersion. For an update, pass the
+ * Validates an object against the schema for its apiVersion. For an update, pass the
  * stored object as `old` to check immutable fields; otherwise pass NULL. Release the report with
  * schema_report_fini().
  */

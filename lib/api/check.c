@@ -84,11 +84,7 @@ static const struct field *shape_find(const struct shape *shape, const char *nam
 	return NULL;
 }
 
-/*
- * Validates a JSON object against a schema table. `top` marks the root object, whose apiVersion,
- * kind and metadata are validated elsewhere.
- */
-static void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top)
+void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top)
 {
 	if (!json_object_is_type(json, json_type_object)) {
 		add_type_error(c, json, "an object");
@@ -239,6 +235,8 @@ static const struct {
 
 static void check_value(struct check *c, const struct field *f, json_object *v)
 {
+	if (f->type == FT_CUSTOM)
+		return;
 	if (f->type == FT_INT) {
 		check_number(c, f, v);
 		return;
@@ -285,8 +283,11 @@ void api_schema_check(enum api_kind kind, json_object *json, json_object *old,
 
 		if (json_object_is_type(v, json_type_string))
 			version = json_object_get_string(v);
-		check_metadata(&c, json, api_kind_info(kind)->namespaced);
-		check_shape(&c, schema_metallb_shape(kind, version), json, true);
+		check_metadata(&c, json, kind);
+		if (kind <= API_METALLB)
+			check_shape(&c, schema_metallb_shape(kind, version), json, true);
+		else if (kind == API_SERVICE)
+			check_shape(&c, &check_service_shape, json, true);
 		if (report->n_issues == 0)
 			check_rules(&c, kind, version, json, old);
 	} else {

@@ -23,8 +23,16 @@ void check_add(struct check *c, enum schema_issue_type type, const char *fmt, ..
 void check_add_at(struct check *c, const char *member, enum schema_issue_type type, const char *fmt,
 		  ...) __attribute__((format(printf, 4, 5)));
 
-/* Validates the object's name, namespace, labels and annotations. */
-void check_metadata(struct check *c, json_object *json, bool namespaced);
+/*
+ * Validates a JSON object against a schema table, except for its FT_CUSTOM fields. `top` marks the
+ * root object, whose apiVersion, kind and metadata are validated elsewhere.
+ */
+void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top);
+/* Validates the object's metadata. */
+void check_metadata(struct check *c, json_object *json, enum api_kind kind);
+extern const struct shape check_service_shape;
+/* Validates the cross-field rules of a Service. `old` is the stored object, or NULL. */
+void check_service(struct check *c, json_object *json, json_object *old);
 /* Validates cross-field and immutability rules. `old` is the stored object, or NULL. */
 void check_rules(struct check *c, enum api_kind kind, const char *api_version, json_object *json,
 		 json_object *old);

@@ -10,12 +10,39 @@
 
 #define ANNOTATIONS_MAX ((size_t)256 << 10) /* bytes of all keys and values */
 
+/* The fields of ObjectMeta. The functions below validate the first four. */
+static const struct field fields[] = {
+	{"name", FT_CUSTOM},
+	{"namespace", FT_CUSTOM},
+	{"labels", FT_CUSTOM},
+	{"annotations", FT_CUSTOM},
+	{"generateName", FT_STRING},
+	{"selfLink", FT_STRING},
+	{"uid", FT_STRING},
+	{"resourceVersion", FT_STRING},
+	{"generation", FT_INT},
+	{"creationTimestamp", FT_TIME},
+	{"deletionTimestamp", FT_TIME},
+	{"deletionGracePeriodSeconds", FT_INT},
+	{"finalizers", FT_STRINGS},
+	{"ownerReferences", FT_CUSTOM},
+	{"managedFields", FT_CUSTOM},
+};
+static const struct shape metadata_shape = SHAPE(fields, struct meta);
+
 static bool is_string(json_object *v)
 {
 	return json_object_is_type(v, json_type_string);
 }
 
-static void check_name(struct check *c, json_object *meta)
+/* Reports whether `s` is a valid DNS label (RFC 1123). */
+static bool is_dns_label(const char *s)
+{
+	return strlen(s) <= LABEL_NAME_MAX && !strchr(s, '.') &&
+	       label_check_subdomain(s, strlen(s));
+}
+
+static void check_name(struct check *c, json_object *meta, enum api_kind kind)
 {
 	json_object *name = kube_json_get(meta, "name");
 
@@ -35,13 +62,11 @@ static void check_name(struct check *c, json_object *meta)
 			     "\"%.300s\" is not a valid name: must be a lowercase RFC 1123 "
 			     "subdomain of at most %u characters",
 			     s, SUBDOMAIN_MAX);
-}
-
-/* Reports whether `s` is a valid DNS label (RFC 1123). */
-static bool is_dns_label(const char *s)
-{
-	return strlen(s) <= LABEL_NAME_MAX && !strchr(s, '.') &&
-	       label_check_subdomain(s, strlen(s));
+	else if ((kind == API_SERVICE || kind == API_NAMESPACE) && !is_dns_label(s))
+		check_add_at(
+			c, "name", SCHEMA_INVALID,
+			"\"%s\" is not a valid name: must have no dot and at most %u characters", s,
+			LABEL_NAME_MAX);
 }
 
 static void check_namespace(struct check *c, json_object *meta, bool namespaced)
@@ -65,7 +90,8 @@ static void check_labels(struct check *c, json_object *labels)
 	json_object_object_foreach(labels, key, value)
 	{
 		if (value && !is_string(value))
-			check_add(c, SCHEMA_TYPE, "the value of %.100s must be a string", key);
+			check_add(c, SCHEMA_TYPE,
+				  "the value of %.100s must be a string: put it in quotes", key);
 		else if (!label_check_key(key, &err) ||
 			 !label_check_value(value ? json_object_get_string(value) : "", &err))
 			check_add(c, SCHEMA_INVALID, "%s", err.msg);
@@ -83,7 +109,8 @@ static void check_annotations(struct check *c, json_object *annotations)
 		size_t n = strlen(key);
 
 		if (value && !is_string(value)) {
-			check_add(c, SCHEMA_TYPE, "the value of %.100s must be a string", key);
+			check_add(c, SCHEMA_TYPE,
+				  "the value of %.100s must be a string: put it in quotes", key);
 			continue;
 		}
 		size += n + (value ? (size_t)json_object_get_string_len(value) : 0);
@@ -120,7 +147,7 @@ static void check_map_of(struct check *c, json_object *meta, const char *name,
 	decode_leave(&c->path, mark);
 }
 
-void check_metadata(struct check *c, json_object *json, bool namespaced)
+void check_metadata(struct check *c, json_object *json, enum api_kind kind)
 {
 	json_object *meta = kube_json_get(json, "metadata");
 	size_t mark = decode_enter(&c->path, "metadata");
@@ -128,10 +155,12 @@ void check_metadata(struct check *c, json_object *json, bool namespaced)
 	if (meta && !json_object_is_type(meta, json_type_object)) {
 		check_add(c, SCHEMA_TYPE, "must be an object");
 	} else {
-		check_name(c, meta);
-		check_namespace(c, meta, namespaced);
+		check_name(c, meta, kind);
+		check_namespace(c, meta, api_kind_info(kind)->namespaced);
 		check_map_of(c, meta, "labels", check_labels);
 		check_map_of(c, meta, "annotations", check_annotations);
+		if (meta)
+			check_shape(c, &metadata_shape, meta, false);
 	}
 	decode_leave(&c->path, mark);
 }

@@ -82,6 +82,9 @@ void check_rules(struct check *c, enum api_kind kind, const char *api_version, j
 		check_immutable(c, json, old, "status", "serviceName");
 		check_immutable(c, json, old, "status", "serviceNamespace");
 		break;
+	case API_SERVICE:
+		check_service(c, json, old);
+		break;
 	default:
 		break;
 	}
