@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Validates, trims and escapes UTF-8 (RFC 3629). No I/O.
+ * Validates, trims, escapes and converts to UTF-8 (RFC 3629). No I/O.
  */
 #ifndef METALLB_UTF8_H
 #define METALLB_UTF8_H
@@ -26,5 +26,10 @@ size_t utf8_trim(const char **s, size_t n);
  * printable ASCII. Backslashes are kept, so escaping is idempotent.
  */
 void utf8_escape(const char *s, size_t n, struct buf *out);
+/*
+ * Converts a file's content to UTF-8 as kubectl does, and removes its byte order mark. The content
+ * is UTF-16 if the mark says so. Invalid sequences become U+FFFD, except after the mark of UTF-8.
+ */
+void utf8_transcode(struct buf *text);
 
 #endif

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Parses YAML into JSON values; the only user of libyaml.
-add_library(yaml STATIC yaml.c yaml_scalar.c)
+add_library(yaml STATIC yaml.c yaml_manifests.c yaml_scalar.c)
 target_link_libraries(yaml PUBLIC base PkgConfig::JSONC PRIVATE PkgConfig::YAML m)
 # Kinds, their decoders and label selectors. No I/O.
 add_library(api STATIC check.c check_meta.c check_rules.c check_service.c condition.c core.c decode.c

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses YAML into JSON values with libyaml's event parser; yaml_scalar.c resolves the scalars.
- * Aliases expand to copies that count against YAML_NODES_MAX, which limits "billion laughs"
- * expansion.
- *
- * Escaped UTF-16 surrogates ("\ud83d\ude00") are unsupported because libyaml rejects them.
+ * Aliases expand to copies that count against the memory limit (yaml_impl.h).
  */
 #include "metallb/yaml.h"
 
@@ -12,14 +9,19 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "lib/api/yaml_impl.h"
 #include "lib/api/yaml_scalar.h"
 #include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
+#define MEMORY_BASE     ((size_t)512 << 20)
+#define MEMORY_PER_BYTE 16
+#define ALIAS_WEIGHT    4 /* Aliases cost no text, so they get only part of the limit. */
+
 struct anchor {
 	struct json_object *value; /* NULL for JSON null */
-	size_t n_nodes;            /* nodes in the value, including its root */
+	size_t cost;               /* the estimated bytes of a copy */
 	bool open;                 /* still being parsed, so an alias would be circular */
 	struct anchor *older;
 };
@@ -30,22 +32,63 @@ struct reader {
 	bool has_event;
 	struct table anchors;  /* name -> the latest struct anchor of that name */
 	struct anchor *latest; /* this document's anchors, newest first */
-	size_t n_nodes;        /* nodes in this document so far */
+	size_t cost;           /* the estimated bytes of all values so far */
+	struct yaml_input *in;
+	const char *text;
+	size_t lines_before; /* the lines of the file that precede `text` */
 	struct err *err;
+	bool lenient;       /* the last value of a key wins, and only one document is read */
+	size_t unread_line; /* where text follows that document, or 0 */
 	bool text_only;     /* return non-null scalars as strings */
 	const char *wanted; /* the path that yaml_line_of() searches for, or NULL */
 	struct buf path;    /* the current path; tracked only if `wanted` is set */
 	size_t line;        /* the line of `wanted`, or 0 until it is found */
-
-	yaml_duplicate_fn on_duplicate; /* NULL: a duplicate key is an error */
-	void *user;
 };
 
 static bool read_node(struct reader *r, unsigned depth, struct json_object **out);
 
+size_t yaml_count_lines(const char *text, size_t len)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < len; i++)
+		n += text[i] == '\n';
+	return n;
+}
+
+bool yaml_check_memory(const struct yaml_input *in, size_t more, size_t line, struct err *err)
+{
+	if (in->value_bytes + more <= MEMORY_BASE + MEMORY_PER_BYTE * in->text_bytes)
+		return true;
+	return err_set(err, "line %zu: %zu bytes of input expand to too much data", line,
+		       in->text_bytes);
+}
+
+static size_t line_at(const struct reader *r, yaml_mark_t mark)
+{
+	return r->lines_before + mark.line + 1;
+}
+
 static bool reject(struct reader *r, const char *reason)
 {
-	return err_set(r->err, "line %zu: %s", r->event.start_mark.line + 1, reason);
+	return err_set(r->err, "line %zu: %s", line_at(r, r->event.start_mark), reason);
+}
+
+static bool reject_syntax(struct reader *r)
+{
+	const yaml_parser_t *p = &r->parser;
+
+	if (!p->problem)
+		return err_set(r->err, "line %zu: out of memory", line_at(r, p->mark));
+	/* An invalid character has only an offset. */
+	if (p->error == YAML_READER_ERROR)
+		return err_set(r->err, "line %zu: %s",
+			       r->lines_before + yaml_count_lines(r->text, p->problem_offset) + 1,
+			       p->problem);
+	if (p->context && p->context_mark.line != p->problem_mark.line)
+		return err_set(r->err, "line %zu: %s %s from line %zu", line_at(r, p->problem_mark),
+			       p->problem, p->context, line_at(r, p->context_mark));
+	return err_set(r->err, "line %zu: %s", line_at(r, p->problem_mark), p->problem);
 }
 
 /* Advances to the next libyaml parser event. Returns false and sets r->err on a syntax error. */
@@ -56,9 +99,8 @@ static bool next(struct reader *r)
 	r->has_event = yaml_parser_parse(&r->parser, &r->event) == 1;
 	if (r->has_event)
 		return true;
-	memset(&r->event, 0, sizeof(r->event));
-	return err_set(r->err, "line %zu: %s", r->parser.problem_mark.line + 1,
-		       r->parser.problem ? r->parser.problem : "invalid YAML");
+	r->event = (yaml_event_t){.start_mark = r->parser.problem_mark};
+	return reject_syntax(r);
 }
 
 static void anchors_clear(struct reader *r)
@@ -85,12 +127,11 @@ static struct anchor *anchor_open(struct reader *r, const yaml_char_t *name)
 	return a;
 }
 
-static bool count_nodes(struct reader *r, size_t n)
+static bool charge(struct reader *r, size_t cost, size_t weight)
 {
-	r->n_nodes += n;
-	if (r->n_nodes > YAML_NODES_MAX)
-		return reject(r, "too many values in one document");
-	return true;
+	r->cost += cost;
+	r->in->value_bytes += cost * weight;
+	return yaml_check_memory(r->in, 0, line_at(r, r->event.start_mark), r->err);
 }
 
 static bool read_alias(struct reader *r, struct json_object **out)
@@ -101,8 +142,8 @@ static bool read_alias(struct reader *r, struct json_object **out)
 		return reject(r, "alias of an unknown anchor");
 	if (a->open)
 		return reject(r, "anchored value contains itself");
-	if (!count_nodes(r, a->n_nodes))
-		return false;
+	if (!charge(r, a->cost, ALIAS_WEIGHT))
+		return reject(r, "aliases expand to too much data");
 	*out = NULL;
 	if (a->value && json_object_deep_copy(a->value, out, NULL) != 0)
 		return reject(r, "cannot copy an anchored value");
@@ -124,6 +165,8 @@ static bool read_scalar(struct reader *r, struct json_object **out)
 	struct yaml_scalar s = event_scalar(&r->event);
 	struct err reason = {0};
 
+	if (!charge(r, YAML_COST_SCALAR + s.len, 1))
+		return false;
 	if (!yaml_scalar_decode(&s, out, &reason))
 		return reject(r, reason.msg);
 	if (r->text_only && *out && !json_object_is_type(*out, json_type_string)) {
@@ -133,7 +176,7 @@ static bool read_scalar(struct reader *r, struct json_object **out)
 	return true;
 }
 
-/* Appends "[n]" or ".key" to the path, and records the line of the first match of r->wanted. */
+/* Appends "[n]" or ".key" to the path, and records the line of the last match of r->wanted. */
 static size_t path_enter(struct reader *r, const char *key, size_t n)
 {
 	size_t before = r->path.len;
@@ -144,8 +187,12 @@ static size_t path_enter(struct reader *r, const char *key, size_t n)
 		buf_printf(&r->path, "%s%s", before ? "." : "", key);
 	else
 		buf_printf(&r->path, "[%zu]", n);
-	if (r->line == 0 && strcmp(buf_str(&r->path), r->wanted) == 0)
-		r->line = r->event.start_mark.line + 1;
+	if (strncmp(r->wanted, buf_str(&r->path), r->path.len) != 0)
+		return before;
+	if (r->wanted[r->path.len] == '\0')
+		r->line = line_at(r, r->event.start_mark);
+	else if (strchr(".[", r->wanted[r->path.len]))
+		r->line = 0; /* A repeated parent replaces the earlier match. */
 	return before;
 }
 
@@ -159,17 +206,18 @@ static void path_leave(struct reader *r, size_t before)
 static bool read_sequence(struct reader *r, unsigned depth, struct json_object **out)
 {
 	struct json_object *array = json_object_new_array();
-	bool ok;
+	bool ok = array ? charge(r, YAML_COST_LIST, 1) : reject(r, "out of memory");
 
-	while ((ok = next(r)) && r->event.type != YAML_SEQUENCE_END_EVENT) {
+	while (ok && (ok = next(r)) && r->event.type != YAML_SEQUENCE_END_EVENT) {
 		struct json_object *item = NULL;
 		size_t path = path_enter(r, NULL, json_object_array_length(array));
 
 		ok = read_node(r, depth + 1, &item);
 		path_leave(r, path);
-		if (!ok)
-			break;
-		json_object_array_add(array, item);
+		if (ok && json_object_array_add(array, item) != 0) {
+			json_object_put(item);
+			ok = reject(r, "out of memory");
+		}
 	}
 	if (ok)
 		*out = array;
@@ -207,41 +255,62 @@ static bool read_key(struct reader *r, char **key, bool *merge)
 	return *key || reject(r, "a key contains a NUL character");
 }
 
-/* Adds the entries of `from` that `map` lacks. */
-static void merge_map(struct json_object *map, struct json_object *from)
+struct mapping {
+	struct json_object *map;
+	struct table merged; /* the set of keys that only a merge key has set */
+};
+
+/* Sets a key that is written at `line`, or is merged there. Borrows `value`. */
+static bool set_key(struct reader *r, struct mapping *m, const char *key, struct json_object *value,
+		    size_t line, bool merge)
 {
-	json_object_object_foreach(from, name, value)
-	{
-		if (!json_object_object_get_ex(map, name, NULL))
-			json_object_object_add(map, name, json_object_get(value));
-	}
+	bool written = json_object_object_get_ex(m->map, key, NULL) && !table_find(&m->merged, key);
+
+	if (written && !r->lenient)
+		return merge ||
+		       err_set(r->err, "line %zu: key \"%.100s\" is already set in this map", line,
+			       key);
+	if (written && r->in->on_duplicate)
+		r->in->on_duplicate(r->in->user, key, line);
+	if (merge)
+		table_set(&m->merged, key, m);
+	else
+		table_del(&m->merged, key);
+	if (json_object_object_add(m->map, key, value) != 0)
+		return reject(r, "out of memory");
+	json_object_get(value);
+	return true;
 }
 
-static bool merge_value(struct reader *r, struct json_object *map, struct json_object *from)
+static bool merge_map(struct reader *r, struct mapping *m, struct json_object *from, size_t line)
 {
-	if (json_object_is_type(from, json_type_object)) {
-		merge_map(map, from);
-		return true;
-	}
-	if (!json_object_is_type(from, json_type_array))
-		return reject(r, "a merge key needs a map or a list of maps");
-	for (size_t i = 0; i < json_object_array_length(from); i++) {
-		struct json_object *item = json_object_array_get_idx(from, i);
-
-		if (!json_object_is_type(item, json_type_object))
-			return reject(r, "a merge key needs a map or a list of maps");
-		merge_map(map, item);
+	if (!json_object_is_type(from, json_type_object))
+		return err_set(r->err, "line %zu: a merge key needs a map or a list of maps", line);
+	json_object_object_foreach(from, key, value)
+	{
+		if (!set_key(r, m, key, value, line, true))
+			return false;
 	}
 	return true;
 }
 
+static bool merge_value(struct reader *r, struct mapping *m, struct json_object *from, size_t line)
+{
+	if (!json_object_is_type(from, json_type_array))
+		return merge_map(r, m, from, line);
+	/* The first map of a list wins. */
+	for (size_t i = json_object_array_length(from); i-- > 0;)
+		if (!merge_map(r, m, json_object_array_get_idx(from, i), line))
+			return false;
+	return true;
+}
+
 /* Reads the key-value pair that starts at the current event. */
-static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
-		      struct json_object **merged)
+static bool read_pair(struct reader *r, unsigned depth, struct mapping *m)
 {
 	_cleanup_free_ char *key = NULL;
 	struct json_object *value = NULL;
-	size_t line = r->event.start_mark.line + 1;
+	size_t line = line_at(r, r->event.start_mark);
 	bool merge;
 
 	if (!read_key(r, &key, &merge))
@@ -251,38 +320,24 @@ static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
 	if (!next(r) || !read_node(r, depth + 1, &value))
 		return false;
 	path_leave(r, path);
-	if (merge && !*merged && value) {
-		*merged = value;
-		return true;
-	}
-	bool duplicate = json_object_object_get_ex(map, key, NULL);
+	bool ok = merge ? merge_value(r, m, value, line) : set_key(r, m, key, value, line, false);
 
-	if (merge || (duplicate && !r->on_duplicate)) {
-		json_object_put(value);
-		return err_set(r->err, "line %zu: key \"%.100s\" is %s", line, key,
-			       merge ? "a merge key that is repeated or has a null value"
-				     : "already set in this map");
-	}
-	if (duplicate)
-		r->on_duplicate(r->user, key, line);
-	json_object_object_add(map, key, value);
-	return true;
+	json_object_put(value);
+	return ok;
 }
 
 static bool read_mapping(struct reader *r, unsigned depth, struct json_object **out)
 {
-	struct json_object *map = json_object_new_object(), *merged = NULL;
-	bool ok = true;
+	struct mapping m = {.map = json_object_new_object()};
+	bool ok = m.map ? charge(r, YAML_COST_MAP, 1) : reject(r, "out of memory");
 
 	while (ok && (ok = next(r)) && r->event.type != YAML_MAPPING_END_EVENT)
-		ok = read_pair(r, depth, map, &merged);
-	if (ok && merged)
-		ok = merge_value(r, map, merged);
-	json_object_put(merged);
+		ok = read_pair(r, depth, &m);
+	table_fini(&m.merged);
 	if (ok)
-		*out = map;
+		*out = m.map;
 	else
-		json_object_put(map);
+		json_object_put(m.map);
 	return ok;
 }
 
@@ -304,7 +359,7 @@ static const yaml_char_t *event_anchor(const yaml_event_t *e)
 static bool read_node(struct reader *r, unsigned depth, struct json_object **out)
 {
 	const yaml_char_t *name = event_anchor(&r->event);
-	size_t before = r->n_nodes;
+	size_t before = r->cost;
 	struct anchor *anchor = NULL;
 	bool ok;
 
@@ -312,8 +367,6 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 		return reject(r, "nested too deeply");
 	if (r->event.type == YAML_ALIAS_EVENT)
 		return read_alias(r, out);
-	if (!count_nodes(r, 1))
-		return false;
 	if (name)
 		anchor = anchor_open(r, name);
 	if (r->event.type == YAML_SCALAR_EVENT)
@@ -327,7 +380,7 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 	if (!ok || !anchor)
 		return ok;
 	anchor->value = json_object_get(*out);
-	anchor->n_nodes = r->n_nodes - before;
+	anchor->cost = r->cost - before;
 	anchor->open = false;
 	return true;
 }
@@ -335,10 +388,9 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 /* Reads the document that starts at the current event. */
 static bool read_document(struct reader *r, struct json_object **value, size_t *line)
 {
-	r->n_nodes = 0;
 	if (!next(r))
 		return false;
-	*line = r->event.start_mark.line + 1;
+	*line = line_at(r, r->event.start_mark);
 	if (!read_node(r, 0, value))
 		return false;
 	/* Anchors are scoped to one document. */
@@ -349,7 +401,7 @@ static bool read_document(struct reader *r, struct json_object **value, size_t *
 	return false;
 }
 
-static bool read_stream(struct reader *r, yaml_document_fn fn, void *user)
+static bool read_stream(struct reader *r)
 {
 	if (!next(r))
 		return false;
@@ -360,16 +412,21 @@ static bool read_stream(struct reader *r, yaml_document_fn fn, void *user)
 
 		if (!read_document(r, &value, &line))
 			return false;
-		more = !value || fn(user, value, line, r->err);
+		more = !value || r->in->on_document(r->in->user, value, line, r->err);
 		json_object_put(value);
 		if (!more)
 			return false;
+		if (r->lenient) {
+			/* Kubernetes' programs parse one document, whatever follows it. */
+			if (!next(r) || r->event.type != YAML_STREAM_END_EVENT)
+				r->unread_line = line_at(r, r->event.start_mark);
+			return true;
+		}
 	}
 	return r->event.type == YAML_STREAM_END_EVENT;
 }
 
-static bool read_text(struct reader *r, const char *text, size_t len, yaml_document_fn fn,
-		      void *user)
+static bool read_text(struct reader *r, const char *text, size_t len)
 {
 	bool ok;
 
@@ -377,8 +434,9 @@ static bool read_text(struct reader *r, const char *text, size_t len, yaml_docum
 		return err_set(r->err, "larger than %zu bytes", YAML_TEXT_MAX);
 	if (!yaml_parser_initialize(&r->parser))
 		return err_set(r->err, "failed to initialize the YAML parser");
+	r->text = text;
 	yaml_parser_set_input_string(&r->parser, (const unsigned char *)text, len);
-	ok = read_stream(r, fn, user);
+	ok = read_stream(r);
 	if (r->has_event)
 		yaml_event_delete(&r->event);
 	anchors_clear(r);
@@ -390,15 +448,21 @@ static bool read_text(struct reader *r, const char *text, size_t len, yaml_docum
 bool yaml_parse_stream(const char *text, size_t len, yaml_document_fn fn, void *user,
 		       struct err *err)
 {
-	return yaml_parse_manifests(text, len, fn, NULL, user, err);
+	struct yaml_input in = {.on_document = fn, .user = user, .text_bytes = len};
+
+	return read_text(&(struct reader){.in = &in, .err = err}, text, len);
 }
 
-bool yaml_parse_manifests(const char *text, size_t len, yaml_document_fn fn,
-			  yaml_duplicate_fn on_duplicate, void *user, struct err *err)
+bool yaml_parse_part(struct yaml_input *in, const char *text, size_t len, size_t line,
+		     struct err *err)
 {
-	struct reader r = {.err = err, .on_duplicate = on_duplicate, .user = user};
+	struct reader r = {.in = in, .lines_before = line - 1, .err = err, .lenient = true};
 
-	return read_text(&r, text, len, fn, user);
+	if (!read_text(&r, text, len))
+		return false;
+	return !r.unread_line ||
+	       err_set(err, "line %zu: kubectl would skip this text; put a line with --- before it",
+		       r.unread_line);
 }
 
 static bool store_single_document(void *user, struct json_object *value, size_t line,
@@ -412,47 +476,56 @@ static bool store_single_document(void *user, struct json_object *value, size_t 
 	return true;
 }
 
+/* Sets *value to the document, or to NULL if the text is empty or invalid. */
+static bool read_one(struct reader *r, const char *text, size_t len, struct json_object **value)
+{
+	struct yaml_input in = {
+		.on_document = store_single_document, .user = value, .text_bytes = len};
+
+	*value = NULL;
+	r->in = &in;
+	bool ok = read_text(r, text, len);
+
+	r->in = NULL;
+	if (!ok) {
+		json_object_put(*value);
+		*value = NULL;
+	}
+	return ok;
+}
+
+static struct json_object *read_required(struct reader *r, const char *text, size_t len)
+{
+	struct json_object *value;
+
+	if (read_one(r, text, len, &value) && !value)
+		(void)err_set(r->err, "contains no YAML document");
+	return value;
+}
+
 struct json_object *yaml_parse_one(const char *text, size_t len, struct err *err)
 {
-	struct json_object *value = NULL;
+	return read_required(&(struct reader){.err = err}, text, len);
+}
 
-	if (!yaml_parse_stream(text, len, store_single_document, &value, err)) {
-		json_object_put(value);
-		return NULL;
-	}
-	if (!value)
-		(void)err_set(err, "contains no YAML document");
-	return value;
+struct json_object *yaml_parse_lenient(const char *text, size_t len, struct err *err)
+{
+	return read_required(&(struct reader){.err = err, .lenient = true}, text, len);
 }
 
 bool yaml_parse_text(const char *text, size_t len, struct json_object **value, struct err *err)
 {
-	struct reader r = {.err = err, .text_only = true};
-	struct json_object *only = NULL;
-
-	if (!read_text(&r, text, len, store_single_document, &only)) {
-		json_object_put(only);
-		return false;
-	}
-	*value = only;
-	return true;
-}
-
-static bool stop(void *user, struct json_object *value, size_t line, struct err *err)
-{
-	(void)user;
-	(void)value;
-	(void)line;
-	return err_set(err, "stopped after the first document");
+	return read_one(&(struct reader){.err = err, .text_only = true}, text, len, value);
 }
 
 size_t yaml_line_of(const char *text, size_t len, const char *path)
 {
-	struct err err;
-	struct reader r = {.err = &err, .wanted = path};
+	struct reader r = {.lenient = true, .wanted = path};
+	struct json_object *value;
 
 	/* Ignore errors: the path may have been found before parsing stopped. */
-	(void)read_text(&r, text, len, stop, NULL);
+	(void)read_one(&r, text, len, &value);
+	json_object_put(value);
 	buf_fini(&r.path);
 	return r.line;
 }

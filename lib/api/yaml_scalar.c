@@ -181,7 +181,7 @@ static bool number_json(const struct number *n, const struct yaml_scalar *s,
 	switch (n->kind) {
 	case KIND_STR:
 		*out = json_object_new_string_len(s->text, (int)s->len);
-		return true;
+		return *out || err_set(err, "out of memory");
 	case KIND_NULL:
 		*out = NULL;
 		return true;

@@ -2,6 +2,7 @@
 #include "metallb/utf8.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 #include "metallb/buf.h"
 
@@ -90,4 +91,61 @@ void utf8_escape(const char *s, size_t n, struct buf *out)
 			buf_add(out, s + at, 1);
 		at += len ? len : 1;
 	}
+}
+
+static void add_code_point(struct buf *out, unsigned c)
+{
+	static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+	unsigned more = (unsigned)((c >= 0x80) + (c >= 0x800) + (c >= 0x10000));
+
+	buf_add_char(out, (char)(lead[more] | c >> 6 * more));
+	while (more-- > 0)
+		buf_add_char(out, (char)(0x80 | (c >> 6 * more & 0x3f)));
+}
+
+/* Decodes UTF-16 (RFC 2781, section 2.2). `s` starts with the byte order mark. */
+static void from_utf16(const uint8_t *s, size_t n, struct buf *out)
+{
+	size_t high = s[0] == 0xff, low = !high;
+
+	for (size_t at = 2; at < n; at += 2) {
+		unsigned c = at + 1 < n ? 256u * s[at + high] + s[at + low] : 0xfffd;
+		unsigned next = at + 3 < n ? 256u * s[at + 2 + high] + s[at + 2 + low] : 0;
+
+		if ((c & 0xfc00) == 0xd800 && (next & 0xfc00) == 0xdc00) {
+			c = 0x10000 + ((c & 0x3ff) << 10 | (next & 0x3ff));
+			at += 2;
+		}
+		add_code_point(out, (c & ~0x7ffu) == 0xd800 ? 0xfffd : c);
+	}
+}
+
+static void from_utf8(const uint8_t *s, size_t n, struct buf *out)
+{
+	size_t start = 0;
+
+	for (size_t at = 0, len; at < n; at += len ? len : 1) {
+		len = utf8_len(s + at, n - at);
+		if (len > 0)
+			continue;
+		buf_add(out, s + start, at - start);
+		add_code_point(out, 0xfffd);
+		start = at + 1;
+	}
+	buf_add(out, s + start, n - start);
+}
+
+void utf8_transcode(struct buf *text)
+{
+	const uint8_t *s = (const uint8_t *)buf_str(text);
+	struct buf out = {0};
+
+	if (text->len >= 3 && memcmp(s, "\xef\xbb\xbf", 3) == 0)
+		buf_add(&out, s + 3, text->len - 3);
+	else if (text->len >= 2 && (memcmp(s, "\xff\xfe", 2) == 0 || memcmp(s, "\xfe\xff", 2) == 0))
+		from_utf16(s, text->len, &out);
+	else
+		from_utf8(s, text->len, &out);
+	buf_fini(text);
+	*text = out;
 }

@@ -21,6 +21,10 @@ add_library(cli_model_core STATIC checks/admission.c checks/aggregates.c
 target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core
   render_core announce config api yaml kube_core base version PkgConfig::JSONC)
 
+# Predicts which manifests the cluster would reject.
+add_library(cli_apply_core STATIC input/apply.c)
+target_link_libraries(cli_apply_core PUBLIC cli_model_core admit_core)
+
 # Writes text, JSON and YAML to the terminal.
 add_library(cli_output STATIC output/print.c output/terminal.c)
 target_link_libraries(cli_output PUBLIC cli_model_core)
@@ -43,7 +47,7 @@ add_executable(kubectl-metallb client/credentials.c client/namespace.c client/re
   validate/validate.c wait/wait.c why/explain.c why/probe.c why/why.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_output cli_model_core
-  legacy_config_core render_core registration_core admit_core operator_core announce config api yaml
+  legacy_config_core render_core registration_core cli_apply_core operator_core announce config api yaml
   kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)

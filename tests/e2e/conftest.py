@@ -23,6 +23,7 @@ EXTENDED_RUN = {
     "test_samples.py", "test_layer2_arp.py", "test_webhook_rules.py", "test_crash_detection.py",
     "test_static_mode.py", "test_failover_no_move.py", "test_sandbox.py", "test_stable_api.py", "test_docs_shells.py",
     "test_config_mistakes.py", "test_flow_properties.py", "test_default_bypass.py",
+    "test_cli_manifests.py",
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """

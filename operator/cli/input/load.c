@@ -14,21 +14,24 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
+#include "operator/cli/input/apply.h"
 #include "operator/cli/model/fetch.h"
 #include "operator/cli/output/terminal.h"
 
 struct source {
 	struct docs *docs;
 	const char *file;
-	struct buf *duplicates; /* keys repeated in the current document */
+	struct buf duplicates; /* keys repeated in the current document */
+	struct yaml_input input;
 };
 
 static void on_duplicate(void *user, const char *key, size_t line)
 {
 	struct source *s = user;
 
-	buf_printf(s->duplicates, "%s\"%.100s\" on line %zu", s->duplicates->len ? ", " : "", key,
-		   line);
+	if (s->duplicates.len < ERR_MAX)
+		buf_printf(&s->duplicates, "%s\"%.100s\" on line %zu",
+			   s->duplicates.len ? ", " : "", key, line);
 }
 
 static bool on_document(void *user, json_object *value, size_t line, struct err *err)
@@ -38,9 +41,9 @@ static bool on_document(void *user, json_object *value, size_t line, struct err 
 
 	(void)err;
 	docs_add(s->docs, json_object_get(value), s->file, line);
-	if (s->duplicates->len > 0 && first < s->docs->n)
-		s->docs->items[first].duplicate_keys = buf_steal(s->duplicates);
-	buf_clear(s->duplicates);
+	if (s->duplicates.len > 0 && first < s->docs->n)
+		s->docs->items[first].duplicate_keys = buf_steal(&s->duplicates);
+	buf_clear(&s->duplicates);
 	return true;
 }
 
@@ -58,26 +61,22 @@ static bool read_all(FILE *f, struct buf *out, const char *file, struct err *err
 	return true;
 }
 
-static bool load_stream(struct docs *d, FILE *f, const char *file, struct err *err)
+static bool load_stream(struct source *s, FILE *f, const char *file, struct err *err)
 {
-	_cleanup_(buf_fini) struct buf content = {0}, duplicates = {0};
-	struct source s = {d, file, &duplicates};
+	_cleanup_(buf_fini) struct buf content = {0};
 
-	if (!read_all(f, &content, file, err))
-		return false;
-	if (!yaml_parse_manifests(buf_str(&content), content.len, on_document, on_duplicate, &s,
-				  err))
-		return err_wrap(err, "%s", file);
-	return true;
+	s->file = file;
+	return read_all(f, &content, file, err) &&
+	       (yaml_parse_manifests(&s->input, &content, err) || err_wrap(err, "%s", file));
 }
 
-static bool load_file(struct docs *d, const char *path, struct err *err)
+static bool load_file(struct source *s, const char *path, struct err *err)
 {
 	FILE *f = fopen(path, "r");
 
 	if (!f)
 		return err_set(err, "%s: %s", path, strerror(errno));
-	bool ok = load_stream(d, f, path, err);
+	bool ok = load_stream(s, f, path, err);
 
 	fclose(f);
 	return ok;
@@ -87,24 +86,27 @@ static int is_manifest(const struct dirent *e)
 {
 	const char *dot = strrchr(e->d_name, '.');
 
-	return dot &&
+	/* A kustomization is not a Kubernetes object. */
+	return dot && e->d_type != DT_DIR && strncmp(e->d_name, "kustomization.", 14) != 0 &&
 	       (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0 || strcmp(dot, ".json") == 0);
 }
 
-static bool load_dir(struct docs *d, const char *path, struct err *err)
+static bool load_dir(struct source *s, const char *path, struct err *err)
 {
 	struct dirent **list = NULL;
 	int n = scandir(path, &list, is_manifest, alphasort);
-	bool ok = true;
 
 	if (n < 0)
 		return err_set(err, "%s: %s", path, strerror(errno));
+	bool ok = n > 0 || err_set(err,
+				   "%s: contains no manifest (.yaml, .yml or .json); "
+				   "subdirectories and kustomizations are not read",
+				   path);
+
 	for (int i = 0; i < n; i++) {
 		_cleanup_free_ char *file = xasprintf("%s/%s", path, list[i]->d_name);
 
-		/* Skip kustomization files, which are not Kubernetes objects. */
-		if (ok && strncmp(list[i]->d_name, "kustomization.", 14) != 0)
-			ok = load_file(d, file, err);
+		ok = ok && load_file(s, file, err);
 		free(list[i]);
 	}
 	free(list);
@@ -113,17 +115,36 @@ static bool load_dir(struct docs *d, const char *path, struct err *err)
 
 bool docs_load(struct docs *d, char *const *paths, size_t n, struct err *err)
 {
+	struct source s = {.docs = d, .input = {on_document, on_duplicate, &s}};
 	bool ok = true;
 	struct stat st;
 
 	for (size_t i = 0; i < n && ok; i++)
 		if (strcmp(paths[i], "-") == 0)
-			ok = load_stream(d, stdin, "-", err);
+			ok = load_stream(&s, stdin, "-", err);
 		else if (stat(paths[i], &st) == 0 && S_ISDIR(st.st_mode))
-			ok = load_dir(d, paths[i], err);
+			ok = load_dir(&s, paths[i], err);
 		else
-			ok = load_file(d, paths[i], err);
+			ok = load_file(&s, paths[i], err);
+	buf_fini(&s.duplicates);
 	return ok;
+}
+
+bool docs_load_and_apply(struct docs *d, const struct facts *f, const struct cli_options *opt,
+			 char *const *paths, size_t n, struct err *err)
+{
+	size_t n_stored = d->n;
+
+	if (n == 0)
+		return true;
+	if (!docs_load(d, paths, n, err))
+		return false;
+	if (d->n == n_stored)
+		return err_set(err, "no objects in %s%s",
+			       strcmp(paths[0], "-") == 0 ? "standard input" : paths[0],
+			       n > 1 ? " or the other inputs" : "");
+	docs_apply(d, f, opt);
+	return true;
 }
 
 bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,

@@ -10,9 +10,17 @@
 
 /*
  * Loads each path: a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-"
- * for standard input. Returns false and sets `err` on a read or syntax error.
+ * for standard input. Returns false and sets `err` on a read or syntax error, and for a directory
+ * without such files.
  */
 bool docs_load(struct docs *d, char *const *paths, size_t n, struct err *err);
+
+/*
+ * Like docs_load(), followed by docs_apply(). `d` was initialized with `f`. Also fails if there are
+ * paths, but no object in them.
+ */
+bool docs_load_and_apply(struct docs *d, const struct facts *f, const struct cli_options *opt,
+			 char *const *paths, size_t n, struct err *err);
 
 /*
  * Like facts_load(), but also loads the objects that a prediction needs, and fails if they cannot

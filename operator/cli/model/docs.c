@@ -2,6 +2,7 @@
 #include "operator/cli/model/docs.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/table.h"
@@ -20,13 +21,17 @@ void docs_fini(struct docs *d)
 	*d = (struct docs){0};
 }
 
-static bool is_list(json_object *json)
+static bool is_valid_list(json_object *json)
 {
 	const char *kind = kube_json_str(json, "kind");
+	json_object *items = kube_json_get(json, "items");
 	size_t n = strlen(kind);
 
-	return n >= 4 && strcmp(kind + n - 4, "List") == 0 &&
-	       json_object_is_type(kube_json_get(json, "items"), json_type_array);
+	json_for_each (items, item)
+		if (!json_object_is_type(item, json_type_object) || kube_json_get(item, "items"))
+			return false;
+	return n >= 4 && strcmp(kind + n - 4, "List") == 0 && *kube_json_str(json, "apiVersion") &&
+	       json_object_is_type(items, json_type_array);
 }
 
 /*
@@ -37,8 +42,7 @@ static void inherit_kind(json_object *list, json_object *item)
 {
 	const char *kind = kube_json_str(list, "kind");
 
-	if (!json_object_is_type(item, json_type_object) || strlen(kind) == 4 ||
-	    *kube_json_str(item, "kind"))
+	if (strlen(kind) == 4 || *kube_json_str(item, "kind"))
 		return;
 	_cleanup_free_ char *item_kind = xstrndup(kind, strlen(kind) - 4);
 
@@ -73,41 +77,6 @@ static void default_namespace(const struct docs *d, struct doc *doc)
 	doc->ns_is_assumed = true;
 }
 
-/*
- * If the cluster already has the Service in `doc`, copies the status and creation time, which
- * kubectl apply would preserve.
- */
-static void inherit_status(const struct docs *d, const struct doc *doc)
-{
-	for (const struct doc *old = d->items; old->stored; old++) {
-		if (old->kind != API_SERVICE || !*doc->name || strcmp(old->name, doc->name) != 0 ||
-		    strcmp(old->ns, doc->ns) != 0)
-			continue;
-		json_set(doc->json, "{'status':%p}",
-			 json_object_get(kube_json_get(old->json, "status")));
-		json_set(kube_json_get(doc->json, "metadata"), "{'creationTimestamp':%p}",
-			 json_object_get(json_at(old->json, "metadata", "creationTimestamp")));
-		return;
-	}
-}
-
-/*
- * Adds placeholder cluster IPs to a Service manifest that has none, assuming a dual-stack cluster.
- * The allocator derives a Service's address families from its cluster IPs.
- */
-static void assume_cluster_ips(json_object *spec)
-{
-	const char *first = json_object_get_string(json_item(kube_json_get(spec, "ipFamilies"), 0));
-	bool v6 = first && strcmp(first, "IPv6") == 0;
-
-	if (!json_object_is_type(spec, json_type_object) || kube_json_get(spec, "clusterIP") ||
-	    kube_json_get(spec, "clusterIPs"))
-		return;
-	json_set(spec, "{'clusterIPs':[%s]}", v6 ? "::" : "0.0.0.0");
-	if (strstr(kube_json_str(spec, "ipFamilyPolicy"), "DualStack"))
-		json_append(kube_json_get(spec, "clusterIPs"), "%s", v6 ? "0.0.0.0" : "::");
-}
-
 static struct doc *append(struct docs *d, json_object *json)
 {
 	ARRAY_GROW(d->items, d->n, d->cap);
@@ -123,7 +92,7 @@ static struct doc *append(struct docs *d, json_object *json)
 
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 {
-	if (is_list(json)) {
+	if (is_valid_list(json)) {
 		add_list(d, json, file, line);
 		return;
 	}
@@ -133,12 +102,6 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 	doc->line = line;
 	doc->known = api_kind_find(doc->api_version, doc->kind_name, &doc->kind);
 	default_namespace(d, doc);
-	if (doc->known && doc->kind == API_NAMESPACE)
-		api_label_namespace(json);
-	if (doc->known && doc->kind == API_SERVICE) {
-		inherit_status(d, doc);
-		assume_cluster_ips(kube_json_get(json, "spec"));
-	}
 }
 
 void docs_init(struct docs *d, const struct facts *f)
@@ -213,54 +176,43 @@ void doc_report_message(struct docs *d, const struct doc *doc, const char *sever
 	doc_report(d, doc, severity, field, "%s", has_field ? message + n + 2 : message);
 }
 
-static bool is_in_group(const char *api_version, const char *group)
+bool doc_decode(struct docs *d, struct doc *doc)
 {
-	size_t len = strlen(group);
+	struct err err;
 
-	return len == 0 ? !strchr(api_version, '/')
-			: strncmp(api_version, group, len) == 0 && api_version[len] == '/';
+	doc->checked = true;
+	doc->obj = doc->stored ? api_decode_stored(doc->kind, doc->json, &err)
+			       : api_decode(doc->kind, doc->json, &err);
+	if (!doc->obj)
+		doc_report_message(d, doc, "error", err.msg);
+	return doc->obj;
 }
 
-/* Reports an error if the kind or apiVersion is missing or wrong. Ignores unrelated kinds. */
-static void report_unknown(struct docs *d, const struct doc *doc)
+/* Returns a new reference to the document's version in the history, or NULL. */
+static struct api_object *recall(const struct docs *d, const struct doc *doc)
 {
-	if (!*doc->kind_name || !*doc->api_version) {
-		doc_report(d, doc, "error", "", "not a Kubernetes object: no %s",
-			   *doc->kind_name ? "apiVersion" : "kind");
-		return;
-	}
-	for (unsigned k = 0; k < API_KIND_COUNT; k++) {
-		const struct api_kind_info *info = api_kind_info((enum api_kind)k);
+	const struct api_object *key = &(struct api_object){.meta.name = doc->name};
 
-		if (strcmp(info->kind, doc->kind_name) != 0 ||
-		    !is_in_group(doc->api_version, info->group))
-			continue;
-		doc_report(d, doc, "error", "", "there is no kind %s in %s: use apiVersion: %s%s%s",
-			   doc->kind_name, doc->api_version, info->group, *info->group ? "/" : "",
-			   info->version);
-		return;
-	}
-	if (is_in_group(doc->api_version, "metallb.io"))
-		doc_report(d, doc, "error", "", "there is no kind %s in %s", doc->kind_name,
-			   doc->api_version);
+	if (!d->history || doc->kind >= CONFIG_KIND_COUNT || !d->history->applied[doc->kind].n)
+		return NULL;
+	const struct config_versions *list = &d->history->applied[doc->kind];
+	struct api_object **found =
+		bsearch(&key, list->items, list->n, sizeof(*list->items), api_object_name_cmp);
+
+	if (found)
+		arena_ref((*found)->arena);
+	return found ? *found : NULL;
 }
 
 void docs_decode(struct docs *d)
 {
 	for (size_t i = 0; i < d->n; i++) {
 		struct doc *doc = &d->items[i];
-		struct err err;
 
-		if (doc->checked)
-			continue;
-		if (!doc->known) {
-			report_unknown(d, doc);
-			continue;
-		}
-		doc->obj = doc->stored ? api_decode_stored(doc->kind, doc->json, &err)
-				       : api_decode(doc->kind, doc->json, &err);
-		if (!doc->obj)
-			doc_report_message(d, doc, "error", err.msg);
+		if (doc->known && doc->rejected && !doc->replaces)
+			doc->obj = recall(d, doc);
+		else if (doc->known && !doc->checked)
+			doc_decode(d, doc);
 	}
 }
 
@@ -272,6 +224,12 @@ static bool in_scope(const struct docs *d, const struct doc *doc)
 	       (doc->kind > API_METALLB && doc->kind != API_SECRET && doc->kind != API_CONFIGMAP);
 }
 
+char *doc_key(const struct doc *doc)
+{
+	return xasprintf("%s/%s/%s", doc->kind_name,
+			 api_kind_info(doc->kind)->namespaced ? doc->ns : "", doc->name);
+}
+
 void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs)
 {
 	_cleanup_(table_fini) struct table last = {0};
@@ -279,11 +237,12 @@ void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs)
 	*l = (struct doc_lists){0};
 	for (size_t i = 0; i < n_docs; i++) {
 		const struct doc *doc = &d->items[i];
-		_cleanup_free_ char *key =
-			xasprintf("%s/%s/%s", doc->kind_name, doc->ns, doc->name);
 
-		if (doc->obj && in_scope(d, doc))
-			table_set(&last, key, doc->obj);
+		if (!doc->obj || !in_scope(d, doc))
+			continue;
+		_cleanup_free_ char *key = doc_key(doc);
+
+		table_set(&last, key, doc->obj);
 	}
 	for (size_t k = 0; k < API_KIND_COUNT; k++)
 		l->items[k] = xcalloc(table_count(&last) + 1, sizeof(void *));

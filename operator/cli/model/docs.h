@@ -20,8 +20,10 @@ struct doc {
 	const char *api_version, *kind_name, *ns, *name; /* "" when absent */
 	bool known;                                      /* the kind is supported */
 	bool ns_is_assumed;                              /* the namespace was defaulted */
-	bool stored;  /* the object was read from the API server */
-	bool checked; /* docs_decode() skips the document */
+	bool stored;                /* the object was read from the API server */
+	bool checked;               /* docs_decode() does not decode the document */
+	bool rejected;              /* the cluster would reject the document */
+	const struct doc *replaces; /* the earlier version of the object, or NULL */
 	enum api_kind kind;
 	struct api_object *obj; /* NULL if not decoded yet, or rejected */
 	/* Repeated YAML keys and their line numbers, for a warning; NULL if there are none. */
@@ -43,9 +45,14 @@ void docs_init(struct docs *d, const struct facts *f);
 
 /* Frees the documents and their decoded objects. */
 void docs_fini(struct docs *d);
-/* Adds one object, or each item of a List. Takes ownership of `json`. */
+/* Adds one object, or each item of a valid list. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
-/* Decodes the documents, and reports those that are invalid. */
+/* Sets doc->obj. Returns false and reports an error if the document cannot be decoded. */
+bool doc_decode(struct docs *d, struct doc *doc);
+/*
+ * Decodes the remaining documents of known kinds. A rejected document without an earlier version
+ * gets the object from d->history, if there is one.
+ */
 void docs_decode(struct docs *d);
 
 /*
@@ -57,6 +64,9 @@ void doc_report(struct docs *d, const struct doc *doc, const char *severity, con
 /* Reports a message of the form "Kind namespace/name: field: reason"; each prefix is optional. */
 void doc_report_message(struct docs *d, const struct doc *doc, const char *severity,
 			const char *message);
+
+/* Returns the identity of an object of a known kind. The caller frees the result. */
+char *doc_key(const struct doc *doc);
 
 /* Decoded objects, borrowed from the documents and grouped by kind for config_build(). */
 struct doc_lists {

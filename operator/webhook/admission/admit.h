@@ -42,6 +42,7 @@ struct admit_snapshot {
 	size_t n_states;
 	bool frrk8s_namespace_known; /* the environment names the external frr-k8s namespace */
 	bool ignores_metallb;        /* the operator runs with --manage-speakers=false */
+	bool skips_build;  /* the caller runs config_build() itself, for many objects at once */
 	bool may_be_stale; /* a watch is interrupted; adds a warning to affected responses */
 };
 

@@ -214,7 +214,7 @@ void admit_check_config(const struct admit_snapshot *s, const struct api_object 
 	_cleanup_(config_freep) struct config *cfg = NULL;
 	_cleanup_(proposed_fini) struct proposed_objects proposed = {0};
 
-	if (!check_size(object, res))
+	if (!check_size(object, res) || s->skips_build)
 		return;
 	proposed_init(&proposed, &s->objs, object);
 	report = build(s, &proposed.objs, object, true, &cfg);

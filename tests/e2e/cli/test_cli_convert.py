@@ -29,7 +29,7 @@ def test_legacy_config_is_converted(case):
     assert case["note"] in err if "note" in case else err == ""
 
     status, findings, err = run("validate", "--backend", case.get("backend", "native"), "-", stdin=out)
-    assert (status, findings, err) == (0, "", "")
+    assert (status, findings, err) == (0, "", "") if objects else "no objects" in err
 
     status, as_json, _ = run("convert", "-o", "json", "-", stdin=config_map(case["config"]))
     assert status == 0 and json.loads(as_json)["items"] == objects

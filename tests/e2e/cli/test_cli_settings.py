@@ -52,7 +52,7 @@ class Installation:
     def plan(self, *manifests):
         """Returns {Service: (IPs, layer 2 owners)}."""
         items = json.dumps({"apiVersion": "v1", "kind": "List", "items": manifests})
-        report = json.loads(self.plugin("plan", "--cluster", "-o", "json", "-", stdin=items).stdout)
+        report = json.loads(self.plugin("plan", "--cluster", "-o", "json", *(["-"] if manifests else []), stdin=items).stdout)
         assert [found for found in report["findings"] if found["kind"] == "Service"] == []
         return {s["name"]: (s["addresses"], [item["node"] for item in s["layer2"]]) for s in report["services"]}
 

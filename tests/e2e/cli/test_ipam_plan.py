@@ -272,7 +272,7 @@ def test_pool_change_serves_allocated_services_first():
 
 def test_error_names_the_object_once():
     output = offline([system("IPAddressPool", "empty")]).stdout
-    assert f"error: IPAddressPool {SYSTEM}/empty: spec: addresses is required\n" in output
+    assert f"error: IPAddressPool {SYSTEM}/empty: spec.addresses: is required\n" in output
 
 
 def test_why_reports_a_misspelled_annotation(lab):

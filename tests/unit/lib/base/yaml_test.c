@@ -59,6 +59,9 @@ static const struct {
 	{"a: &x {b: 1, c: 2}\nd:\n  <<: *x\n  b: 3\n",
 	 "{\"a\":{\"b\":1,\"c\":2},\"d\":{\"b\":3,\"c\":2}}"},
 	{"d: {<<: [{a: 1}, {a: 2, b: 3}]}", "{\"d\":{\"a\":1,\"b\":3}}"},
+	{"{a: 1, <<: {a: 2, b: 3}}", "{\"a\":1,\"b\":3}"},
+	{"{<<: {a: 1}, a: 2, a: 3}", NULL, "line 1: key \"a\" is already set in this map"},
+	{"a: 1\n# B\xfcro\n", NULL, "line 2: invalid leading UTF-8 octet"},
 	{"d: {'<<': 1}", "{\"d\":{\"<<\":1}}"},
 	{"d: {<<: 1}", NULL, "line 1: a merge key needs a map or a list of maps"},
 	{"&a [&a 1, *a]", "[1,1]"},
@@ -69,7 +72,8 @@ static const struct {
 	{"# nothing\n---\n...\n", NULL, "contains no YAML document"},
 	{"---\na: 1\n---\n", "{\"a\":1}"},
 	{"a: 1\n---\nb: 1\n", NULL, "line 3: more than one document"},
-	{"a: [1", NULL, "line 2: did not find expected ',' or ']'"},
+	{"a: [1", NULL,
+	 "line 2: did not find expected ',' or ']' while parsing a flow sequence from line 1"},
 	{"{\"a\": [1, true, null, \"x\"]}", "{\"a\":[1,true,null,\"x\"]}"},
 };
 
@@ -117,7 +121,7 @@ static void test_bounds(void **state)
 			buf_printf(&bomb, "%s*a%d", k ? "," : "", i - 1);
 		buf_add_str(&bomb, "]\n");
 	}
-	assert_rejected(&bomb, "too many values in one document");
+	assert_rejected(&bomb, "aliases expand to too much data");
 	for (int i = 0; i < YAML_DEPTH_MAX + 2; i++)
 		buf_add_char(&deep, '[');
 	assert_rejected(&deep, "nested too deeply");
@@ -191,13 +195,76 @@ static void test_text_and_lines(void **state)
 	assert_int_equal(yaml_line_of("a: 1\nb: [", 9, "b"), 2);
 }
 
+static void test_lenient(void **state)
+{
+	static const char text[] = "a: {b: 1, c: 1}\na:\n  b: 2\nd: 3\n<<: {d: 4}\n---\n[";
+	json_object *v = yaml_parse_lenient(text, strlen(text), NULL);
+
+	(void)state;
+	assert_string_equal(json_object_to_json_string_ext(v, JSON_C_TO_STRING_PLAIN),
+			    "{\"a\":{\"b\":2},\"d\":4}");
+	assert_int_equal(yaml_line_of(text, strlen(text), "a.b"), 3);
+	assert_int_equal(yaml_line_of(text, strlen(text), "a.c"), 0);
+	json_object_put(v);
+}
+
+static bool print_document(void *user, struct json_object *value, size_t line, struct err *err)
+{
+	(void)err;
+	buf_printf(user, "%zu%s ", line,
+		   json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN));
+	return true;
+}
+
+static void print_duplicate(void *user, const char *key, size_t line)
+{
+	buf_printf(user, "%zu!%s ", line, key);
+}
+
+#define BYTES(text) text, sizeof(text) - 1
+
+static void test_manifests(void **state)
+{
+	static const struct {
+		const char *text;
+		size_t len;
+		const char *result; /* each document or duplicate key after its line; the error */
+	} files[] = {
+		{BYTES(""), ""},
+		{BYTES("\n{}\n\n[1] null {}"), "2{} 4[1] 4{} "},
+		{BYTES("{\"\\\"}\":1}{}\n{a: 1}"),
+		 "1{\"\\\"}\":1} 1{} line 2: invalid JSON: quoted object property name expected"},
+		{BYTES("{}\n---\n# c\n[1]\n---\n[2]"), "1{} 4[1] 6[2] "},
+		{BYTES("[1]\n---\na: 1\na: 2\n<<: {a: 3}"), "1[1] 4!a 5!a 3{\"a\":3} "},
+		{BYTES("{<<: [{a: 1}, {a: 2}], a: 3}"), "1{\"a\":3} "},
+		{BYTES("[a\xfc]"), "1[\"a\xef\xbf\xbd\"] "},
+		{BYTES("\xff\xfe[\0\xe9\0\x3d\xd8\x80\xde\x3d\xd8]\0"),
+		 "1[\"\xc3\xa9\xf0\x9f\x9a\x80\xef\xbf\xbd\"] "},
+		{BYTES("\xfe\xff\0x\0"), "1\"x\xef\xbf\xbd\" "},
+		{BYTES("{}{}\n\0"), "1{} 1{} line 2: invalid JSON: unexpected end of data"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		struct buf text = {0}, result = {0};
+		struct yaml_input in = {print_document, print_duplicate, &result};
+		struct err err;
+
+		buf_add(&text, files[i].text, files[i].len);
+		if (!yaml_parse_manifests(&in, &text, &err))
+			buf_add_str(&result, err.msg);
+		assert_string_equal(buf_str(&result), files[i].result);
+		buf_fini(&text);
+		buf_fini(&result);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_cases),
-		cmocka_unit_test(test_bounds),
-		cmocka_unit_test(test_stream),
-		cmocka_unit_test(test_text_and_lines),
+		cmocka_unit_test(test_cases),   cmocka_unit_test(test_bounds),
+		cmocka_unit_test(test_stream),  cmocka_unit_test(test_text_and_lines),
+		cmocka_unit_test(test_lenient), cmocka_unit_test(test_manifests),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
