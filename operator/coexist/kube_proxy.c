@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The ConfigMap holds a KubeProxyConfiguration as YAML under an arbitrary key. The YAML is edited
- * as text to preserve comments, then parsed again to verify that nothing else changed.
+ * The ConfigMap holds a KubeProxyConfiguration as YAML, of which kube-proxy reads the first
+ * document leniently. The YAML is edited as text to preserve comments, then parsed again to verify
+ * that nothing else changed.
  */
 #include "operator/coexist/kube_proxy.h"
 
@@ -11,22 +12,31 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
-/* Returns the first KubeProxyConfiguration in `data`, parsed and owned by the caller, or NULL. */
-static json_object *find_config(json_object *configmap, const char **key, const char **text)
+#define KUBEADM_KEY "config.conf"
+
+/*
+ * Returns the first KubeProxyConfiguration in `data`, parsed and owned by the caller, or NULL with
+ * the reason in `err`, which may be NULL. Beside kubeadm's key, other keys are unused copies.
+ */
+static json_object *find_config(json_object *configmap, const char **key, const char **text,
+				struct err *err)
 {
 	json_object *data = kube_json_get(configmap, "data");
 
+	(void)err_set(err, "contains no KubeProxyConfiguration");
 	if (!json_object_is_type(data, json_type_object))
 		return NULL;
 	json_object_object_foreach(data, name, value)
 	{
-		struct err err;
-
-		if (!json_object_is_type(value, json_type_string))
+		if (!json_object_is_type(value, json_type_string) ||
+		    (kube_json_get(data, KUBEADM_KEY) && strcmp(name, KUBEADM_KEY) != 0))
 			continue;
 		const char *s = json_object_get_string(value);
-		json_object *conf = yaml_parse_one(s, strlen(s), &err);
+		struct err syntax;
+		json_object *conf = yaml_parse_lenient(s, strlen(s), &syntax);
 
+		if (!conf)
+			(void)err_set(err, "%s: %s", name, syntax.msg);
 		if (strcmp(kube_json_str(conf, "kind"), "KubeProxyConfiguration") == 0) {
 			*key = name;
 			*text = s;
@@ -39,13 +49,15 @@ static json_object *find_config(json_object *configmap, const char **key, const 
 
 static bool is_strict(json_object *conf)
 {
-	return json_object_get_boolean(kube_json_get(kube_json_get(conf, "ipvs"), "strictARP"));
+	json_object *strict = json_at(conf, "ipvs", "strictARP");
+
+	return json_object_is_type(strict, json_type_boolean) && json_object_get_boolean(strict);
 }
 
 enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *mode)
 {
 	const char *key, *text;
-	json_object *conf = find_config(configmap, &key, &text);
+	json_object *conf = find_config(configmap, &key, &text, NULL);
 
 	if (!conf)
 		return KUBE_PROXY_UNKNOWN;
@@ -60,7 +72,7 @@ enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *
 void kube_proxy_cluster_cidr(struct json_object *configmap, struct buf *out)
 {
 	const char *key, *text;
-	json_object *conf = find_config(configmap, &key, &text);
+	json_object *conf = find_config(configmap, &key, &text, NULL);
 
 	buf_add_str(out, kube_json_str(conf, "clusterCIDR"));
 	json_object_put(conf);
@@ -154,16 +166,15 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 			       struct err *err)
 {
 	const char *old;
-	json_object *conf = find_config(configmap, key, &old);
+	json_object *conf = find_config(configmap, key, &old, err);
 	struct err parse_error;
 
 	if (!conf)
-		return err_set(err, "ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
-				    " contains no KubeProxyConfiguration");
+		return err_wrap(err, "ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG);
 	buf_clear(text);
 	edit(old, conf, text);
 	set_strict(conf);
-	json_object *edited = yaml_parse_one(buf_str(text), text->len, &parse_error);
+	json_object *edited = yaml_parse_lenient(buf_str(text), text->len, &parse_error);
 	bool ok = edited && json_object_equal(edited, conf);
 
 	json_object_put(edited);

@@ -96,7 +96,7 @@ static int fix_strict_arp(struct api_client *c)
 	if (!api_client_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
 		return terminal_fail(c->err.msg);
 	fix_suggest(&restart, c->kubectl_flags, KUBE_PROXY_RESTART);
-	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_NO_STRICT_ARP) {
+	if (kube_proxy_check(c->body, &mode) == KUBE_PROXY_OK) {
 		terminal_printf(stdout, "nothing to do in the ConfigMap: it has strictARP or does "
 					"not select IPVS mode\n");
 		terminal_printf(stdout,

@@ -1002,6 +1002,8 @@ static void test_strict_arp_fix(void **state)
 		{KIND "ipvs: null\n", KIND "ipvs:\n  strictARP: true\n"},
 		{KIND "mode: ipvs", KIND "mode: ipvs\nipvs:\n  strictARP: true\n"},
 		{KIND "mode: ipvs\n", KIND "mode: ipvs\nipvs:\n  strictARP: true\n"},
+		{KIND "ipvs: {strictARP: true}\nipvs:\n  x: 1\n",
+		 KIND "ipvs: {strictARP: true}\nipvs:\n  strictARP: true\n  x: 1\n"},
 		{"{kind: KubeProxyConfiguration, ipvs: {x: 1}}", NULL},
 		{"{\"kind\": \"KubeProxyConfiguration\"}", NULL},
 		{"kind: Other\n", NULL},
