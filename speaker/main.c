@@ -42,7 +42,8 @@ struct process {
 
 static bool client_start(struct process *p, struct err *err)
 {
-	struct kube_config_options options = {p->opt.kubeconfig, p->opt.context};
+	struct kube_config_options options = {.kubeconfig = p->opt.kubeconfig,
+					      .context = p->opt.context};
 
 	p->kube_config = kube_config_load(&options, err);
 	if (!p->kube_config)

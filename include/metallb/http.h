@@ -35,15 +35,20 @@ struct http_call;
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
 struct http_options {
 	const char *user_agent;
+	/*
+	 * The Unix socket of a `kubectl proxy`, and the server behind it, which errors name. A
+	 * request that the proxy cannot forward ends with an error, not with the proxy's status
+	 * 500.
+	 */
+	const char *socket, *socket_server;
 	const char *tls_server_name;   /* instead of the URL's host, for SNI and verification */
 	const char *proxy_url;         /* NULL: connect directly, whatever the environment says */
 	const char *ca_file, *ca_data; /* If both are NULL, the system CAs are used. */
 	const char *cert_file, *cert_data;
 	const char *key_file, *key_data;
-	const char *token, *token_file;
-	const char *username, *password;
-	const char *headers; /* extra newline-terminated "NAME: VALUE" lines */
-	bool insecure;       /* do not verify the server */
+	const char *token, *token_file; /* sent only with TLS */
+	const char *headers;            /* extra newline-terminated "NAME: VALUE" lines */
+	bool insecure;                  /* do not verify the server */
 };
 
 struct http_head {
@@ -91,7 +96,7 @@ struct http_request {
 
 /*
  * Creates a client and ignores SIGPIPE process-wide. Returns NULL and sets err if libcurl fails to
- * initialize or a credential file is unreadable.
+ * initialize or a credential file is unreadable or invalid.
  */
 struct http *http_new(struct ev_loop *loop, const struct http_options *options, struct err *err);
 /*

@@ -47,7 +47,7 @@ typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
 
 /*
  * Creates a client with the User-Agent "<program>/<version>". Keeps no reference to config. Returns
- * NULL and sets err if the credentials are unreadable or need an exec plugin.
+ * NULL and sets err if the credentials are unreadable or invalid.
  */
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
 				    const char *program, struct err *err);
@@ -59,7 +59,6 @@ struct kube_client *kube_client_free(struct kube_client *c);
 struct ev_loop *kube_client_loop(const struct kube_client *c);
 /* Returns the underlying HTTP client, which `c` owns. */
 struct http *kube_client_http(const struct kube_client *c);
-const char *kube_client_server(const struct kube_client *c); /* base URL */
 
 /*
  * Sets the number of replicas of this program that connect to the API server. Informer backoff

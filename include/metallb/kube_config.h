@@ -16,36 +16,35 @@
  */
 struct kube_config {
 	char *server; /* "https://host:port/prefix" without a trailing slash; never NULL */
+	char *socket; /* the Unix socket of a `kubectl proxy`; `server` is then only a name */
 	char *tls_server_name;
 	char *proxy_url;
 	char *ca_file, *ca_data;
 	char *cert_file, *cert_data;
 	char *key_file, *key_data;
 	char *token, *token_file; /* the file is read again when it changes */
-	char *username, *password;
-	char *plugin, *plugin_spec; /* exec credential plugin: command, and its config as JSON */
-	char *headers;              /* impersonation headers, each terminated by a newline */
-	char *context;              /* the name of the selected context; NULL in a pod */
-	char *ns; /* the context's or the pod's namespace; "default" when none is named */
-	/*
-	 * The origin of the configuration, for error messages: "in-cluster" or the kubeconfig
-	 * paths.
-	 */
-	char *source;
+	char *headers;            /* impersonation headers, each terminated by a newline */
+	char *context;            /* the name of the selected context; NULL in a pod */
+	char *ns;     /* the context's or the pod's namespace; "default" when none is named */
+	char *source; /* for error messages: "in-cluster" or the kubeconfig's path */
 	bool insecure;
 };
 
 struct kube_config_options {
 	const char *kubeconfig; /* --kubeconfig; NULL or "" if not given */
 	const char *context;    /* --context; NULL or "" = current-context */
+	bool prefer_home;       /* ~/.kube/config precedes the service account, as in kubectl */
 };
 
 /*
- * Loads the first available of options->kubeconfig, the files in $KUBECONFIG, the pod's service
- * account and ~/.kube/config. Returns NULL and sets err if no configuration is found or the
- * configuration is invalid.
+ * Loads the first available of options->kubeconfig, the file in $KUBECONFIG, the pod's service
+ * account and ~/.kube/config. With a context, the service account is never used. Returns NULL and
+ * sets err if no configuration is found, or if it is invalid or has other credentials than a client
+ * certificate or a token.
  */
 struct kube_config *kube_config_load(const struct kube_config_options *options, struct err *err);
+/* Loads the pod's service account. Returns NULL and sets err outside a pod or without a token. */
+struct kube_config *kube_config_load_in_cluster(struct err *err);
 struct kube_config *kube_config_free(struct kube_config *c); /* wipes secrets; returns NULL */
 
 #endif

@@ -25,6 +25,10 @@ target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coe
 add_library(cli_apply_core STATIC input/apply.c)
 target_link_libraries(cli_apply_core PUBLIC cli_model_core admit_core)
 
+# Interprets the output of kubectl.
+add_library(kubectl_output_core STATIC client/kubectl_output.c)
+target_link_libraries(kubectl_output_core PUBLIC base PkgConfig::JSONC)
+
 # Writes text, JSON and YAML to the terminal.
 add_library(cli_output STATIC output/print.c output/terminal.c)
 target_link_libraries(cli_output PUBLIC cli_model_core)
@@ -40,7 +44,7 @@ embed(embedded_page ${page})
 add_library(dashboard_access STATIC dashboard/access.c)
 target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
-add_executable(kubectl-metallb client/credentials.c client/namespace.c client/request.c
+add_executable(kubectl-metallb client/connection.c client/kubectl.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c
   main.c model/fetch.c model/fetch_admission.c model/fetch_service.c model/watch.c command/options.c
   plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
@@ -48,7 +52,7 @@ add_executable(kubectl-metallb client/credentials.c client/namespace.c client/re
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_output cli_model_core
   legacy_config_core render_core registration_core cli_apply_core operator_core announce config api yaml
-  kube PkgConfig::JSONC ev)
+  kubectl_output_core kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
   target_link_options(kubectl-metallb PRIVATE -static-pie)

@@ -9,6 +9,8 @@
 
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/client/connection.h"
+#include "operator/cli/client/namespace.h"
 #include "operator/cli/command/cli.h"
 #include "operator/cli/command/options.h"
 #include "operator/cli/output/terminal.h"
@@ -54,24 +56,29 @@ static int parse_values(struct cli_options *opt)
 	return 0;
 }
 
-static int run_in_cluster(const struct cli_options *opt, int (*command)(const struct cli_options *))
+static int run_in_cluster(struct cli_options opt, const struct cli_command *command)
 {
-	struct cli_options located = *opt;
 	struct err err;
 
-	if (opt->system_ns)
-		return command(opt);
-	_cleanup_free_ char *ns = cli_find_namespace(opt, &err);
-
-	if (!ns)
+	opt.watch = command->run == cli_dashboard || (command->run == cli_status && opt.watch);
+	opt.retries = opt.watch || command->run == cli_wait;
+	opt.connection = connection_new(&opt, &err);
+	if (!opt.connection)
 		return terminal_fail(err.msg);
-	located.ns = ns;
-	return command(&located);
+	_cleanup_free_ char *ns = opt.system_ns ? xstrdup(opt.ns) : cli_find_namespace(&opt, &err);
+
+	opt.ns = ns;
+	int rc = ns ? command->run(&opt) : terminal_fail(err.msg);
+
+	connection_free(opt.connection);
+	return rc;
 }
 
 static int run(const struct cli_options *opt, const struct cli_command *command)
 {
-	if (opt->n_paths < command->min && !(strcmp(command->name, "plan") == 0 && opt->cluster))
+	bool plans_cluster = command->run == cli_plan && opt->cluster;
+
+	if (opt->n_paths < command->min && !plans_cluster)
 		return usage_error("missing operand", command->operand.name);
 	if (opt->n_paths > command->max)
 		return usage_error("unexpected operand", opt->paths[command->max]);
@@ -81,8 +88,19 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		return usage_error("this command does not support --output", command->name);
 	if (opt->output != OUTPUT_TEXT && opt->fix)
 		return usage_error("--fix does not support --output", NULL);
-	return command->needs_cluster || opt->cluster ? run_in_cluster(opt, command->run)
-						      : command->run(opt);
+	return command->needs_cluster || plans_cluster ? run_in_cluster(*opt, command)
+						       : command->run(opt);
+}
+
+static void store_flag(struct cli_options *opt, const struct cli_flag *f, const char *value)
+{
+	if (f->offset == CLI_FOR_KUBECTL)
+		opt->kubectl_flags[opt->n_kubectl_flags++] =
+			(struct cli_kubectl_flag){f->name, value ? value : "true", f->value.name};
+	else if (f->value.name)
+		memcpy((char *)opt + f->offset, &value, sizeof(value));
+	else
+		*(bool *)((char *)opt + f->offset) = true;
 }
 
 /*
@@ -95,8 +113,9 @@ static bool parse_flags(struct cli_options *opt, int argc, char **argv)
 
 	for (size_t i = 0; i < cli_n_flags; i++) {
 		const struct cli_flag *f = &cli_flags[i];
+		int boolean = f->offset == CLI_FOR_KUBECTL ? optional_argument : no_argument;
 
-		longs[i] = (struct option){f->name, f->value.name ? required_argument : no_argument,
+		longs[i] = (struct option){f->name, f->value.name ? required_argument : boolean,
 					   NULL, f->letter ? f->letter : 256 + (int)i};
 		if (f->letter)
 			buf_printf(&letters, "%c%s", f->letter, f->value.name ? ":" : "");
@@ -108,10 +127,7 @@ static bool parse_flags(struct cli_options *opt, int argc, char **argv)
 			i++;
 		if (i == cli_n_flags)
 			return false;
-		if (longs[i].has_arg)
-			memcpy((char *)opt + cli_flags[i].offset, &optarg, sizeof(optarg));
-		else
-			*(bool *)((char *)opt + cli_flags[i].offset) = true;
+		store_flag(opt, &cli_flags[i], optarg);
 	}
 	return true;
 }
@@ -125,7 +141,10 @@ static int print(struct buf *text)
 
 static int parse_and_run(int argc, char **argv)
 {
-	struct cli_options opt = {.ns = "metallb-system", .backend = getenv("METALLB_BGP_TYPE")};
+	_cleanup_free_ struct cli_kubectl_flag *flags = xcalloc((size_t)argc, sizeof(*flags));
+	struct cli_options opt = {.ns = "metallb-system",
+				  .backend = getenv("METALLB_BGP_TYPE"),
+				  .kubectl_flags = flags};
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	if (argc > 1 && strcmp(argv[1], "__complete") == 0) {

@@ -32,7 +32,7 @@ LONG = [f"test_{name}.py" for name in """
     layer2_keys layer2_split_brain layer2_firewall bgp_engine_conflicts bgp_conflicts layer2_connections lifecycle_settings bgp_frrk8s
     lifecycle_migration cli_diagnostics layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker
     config_mistakes bgp_peers bgp_drain migration_preflight network_policies bfd_engine layer2_traffic bgp_speaker layer2_arp
-    migration_operator net_admin data_plane default_bypass demo
+    cli_connection migration_operator net_admin data_plane default_bypass demo
 """.split()]
 
 

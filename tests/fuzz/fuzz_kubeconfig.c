@@ -53,7 +53,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct err err = {0};
 	size_t line = 0;
 	struct json_object *o = yaml_parse_one((const char *)data, len, &err);
-	struct kubeconfig_file file = {.path = "dir/config", .object = o};
 	struct kube_config *c;
 
 	if (!o && !err.msg[0])
@@ -61,11 +60,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (!yaml_parse_stream((const char *)data, len, on_document, &line, &err) && o)
 		__builtin_trap();
 	err.msg[0] = '\0';
-	c = kubeconfig_build(&file, 1, NULL, &err);
+	c = kubeconfig_build(o, "dir/config", NULL, &err);
 	if (!c && !err.msg[0])
 		__builtin_trap();
 	if (c && (!c->server || !c->ns || (c->ca_file && c->ca_data) ||
 		  (c->cert_file && c->cert_data) || (c->key_file && c->key_data)))
+		__builtin_trap();
+	if (c && c->token && strpbrk(c->token, "\r\n"))
 		__builtin_trap();
 	kube_config_free(c);
 	json_object_put(o);

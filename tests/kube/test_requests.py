@@ -6,6 +6,8 @@ import os
 import threading
 import time
 
+import pytest
+
 from fake_api import FakeApi, Step, status
 
 
@@ -117,8 +119,8 @@ def test_only_a_changed_ca_file_opens_a_connection(pki, probe, tmp_path):
     api.close()
 
 
-def test_token_file_is_reloaded(api, probe, tmp_path):
-    token = tmp_path / "token"
+def test_token_file_is_reloaded(pki, probe, tmp_path):
+    api, token = FakeApi(pki / "ca"), tmp_path / "token"
     token.write_text("first\n")
     seen = []
 
@@ -129,17 +131,24 @@ def test_token_file_is_reloaded(api, probe, tmp_path):
         token.write_text("second\n")
         return request.respond(401, status(401, "Unauthorized", "Unauthorized"))
     api.script.extend(Step(check) for _ in range(2))
-    p = probe(api.url, "watch", "services", user=f"tokenFile: {token}")
+    p = probe(api.url, "watch", "services", cluster=f"certificate-authority: {pki}/ca.crt", user=f"tokenFile: {token}")
     p.wait("state list services: 401 Unauthorized")
     p.wait("synced 0")
     assert seen == ["Bearer first", "Bearer second"]
+    api.close()
 
 
-def test_basic_auth(api, probe):
+def test_line_break_in_a_token_file(api, probe, tmp_path):
+    (tmp_path / "token").write_text("secret\nExpires: tomorrow\n")
+    assert "token: the token contains a line break" in probe(api.url, "get", "/x", user="tokenFile: token").end(2)[0]
+
+
+@pytest.mark.parametrize("scheme", ["http://", ""])
+def test_no_token_without_tls(api, probe, scheme):
     seen = []
     api.script.append(Step(lambda r: seen.append(r.headers["Authorization"]) or r.respond(200, {})))
-    probe(api.url, "get", "/x", user="username: joe, password: secret").end()
-    assert seen == ["Basic " + base64.b64encode(b"joe:secret").decode()]
+    probe(api.url.replace("http://", scheme), "get", "/x", user="token: secret").end()
+    assert seen == [None]
 
 
 def wait_until(condition):

@@ -26,7 +26,7 @@
 struct kube_client {
 	struct ev_loop *loop;
 	struct http *http;
-	char *server, *host, *program;
+	char *base_url, *host, *program;
 	struct list calls, informers;
 	size_t replicas;
 	bool honors_retry_after;
@@ -71,12 +71,15 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 	_cleanup_free_ char *agent = xasprintf("%s/%s", program, metallb_version);
 	struct kube_client *c = xcalloc(1, sizeof(*c));
 	const char *host = strstr(config->server, "://");
+	const char *base_url = config->socket ? "http://localhost" : config->server;
 	struct http_options options = {
 		.user_agent = agent,
+		.socket = config->socket,
+		.socket_server = config->server,
 		.tls_server_name = config->tls_server_name,
 		.proxy_url = config->proxy_url && *config->proxy_url
 				     ? config->proxy_url
-				     : proxy_select(config->server, env_get),
+				     : proxy_select(base_url, env_get),
 		.ca_file = config->ca_file,
 		.ca_data = config->ca_data,
 		.cert_file = config->cert_file,
@@ -85,8 +88,6 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 		.key_data = config->key_data,
 		.token = config->token,
 		.token_file = config->token_file,
-		.username = config->username,
-		.password = config->password,
 		.headers = config->headers,
 		.insecure = config->insecure,
 	};
@@ -96,15 +97,8 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 	c->replicas = 1;
 	c->loop = loop;
 	c->program = xstrdup(program);
-	c->server = xstrdup(config->server);
+	c->base_url = xstrdup(base_url);
 	c->host = xstrdup(host ? host + 3 : config->server);
-	if (config->plugin) { /* kubectl-metallb resolves plugins before this point */
-		(void)err_set(err,
-			      "%s: exec: credential plugins are not supported; use a token or a "
-			      "certificate",
-			      config->source);
-		return kube_client_free(c);
-	}
 	c->http = http_new(loop, &options, err);
 	if (!c->http) {
 		(void)err_wrap(err, "%s", config->source ? config->source : config->server);
@@ -138,7 +132,7 @@ struct kube_client *kube_client_free(struct kube_client *c)
 	http_free(c->http);
 	while (!list_is_empty(&c->calls))
 		call_free(container_of(c->calls.next, struct kube_call, in_client));
-	free(c->server);
+	free(c->base_url);
 	free(c->host);
 	free(c->program);
 	free(c);
@@ -153,11 +147,6 @@ struct ev_loop *kube_client_loop(const struct kube_client *c)
 struct http *kube_client_http(const struct kube_client *c)
 {
 	return c->http;
-}
-
-const char *kube_client_server(const struct kube_client *c)
-{
-	return c->server;
 }
 
 const char *kube_client_program(const struct kube_client *c)
@@ -187,7 +176,7 @@ size_t kube_client_replicas(const struct kube_client *c)
 
 char *kube_client_url(const struct kube_client *c, const char *path)
 {
-	return xasprintf("%s%s", c->server, path);
+	return xasprintf("%s%s", c->base_url, path);
 }
 
 /* The metric and label names match client-go's. */

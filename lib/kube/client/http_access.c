@@ -9,25 +9,27 @@
 
 /* ---- credentials ---- */
 
-static void read_token(struct http_access *a)
+/* Leaves the token empty on failure. */
+static bool read_token(struct http_access *a, struct err *err)
 {
 	int e = file_read(a->token_file.path, CREDFILE_MAX, &a->token);
 
-	if (e < 0) {
-		buf_clear(&a->token);
-		log_warn("http: cannot read the token file", "file", a->token_file.path, "error",
-			 strerror(-e), NULL);
-	}
 	while (a->token.len > 0 && strchr(" \t\r\n", a->token.data[a->token.len - 1]))
 		buf_truncate(&a->token, a->token.len - 1);
+	if (e == 0 && !strpbrk(buf_str(&a->token), "\r\n"))
+		return true;
+	buf_fini_secret(&a->token);
+	return err_set(err, "cannot read %s: %s", a->token_file.path,
+		       e < 0 ? strerror(-e) : "the token contains a line break");
 }
 
 bool http_access_refresh(struct http_access *a)
 {
 	usec_t now = clock_now();
+	struct err err;
 
-	if (credfile_changed(&a->token_file, now, a->token_rejected))
-		read_token(a);
+	if (credfile_changed(&a->token_file, now, a->token_rejected) && !read_token(a, &err))
+		log_warn("http: cannot read the token file", "error", err.msg, NULL);
 	a->token_rejected = false;
 	bool ca = credfile_changed(&a->ca_file, now, false);
 	bool cert = credfile_changed(&a->cert_file, now, false);
@@ -42,8 +44,7 @@ static char *copy(const char *s)
 
 static bool check_files(const struct http_access *a, struct err *err)
 {
-	const char *const paths[] = {a->ca_file.path, a->cert_file.path, a->key_file.path,
-				     a->token_file.path};
+	const char *const paths[] = {a->ca_file.path, a->cert_file.path, a->key_file.path};
 	struct buf text = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
@@ -63,8 +64,8 @@ bool http_access_init(struct http_access *a, const struct http_options *o, struc
 	a->user_agent = copy(o->user_agent);
 	a->tls_server_name = copy(o->tls_server_name);
 	a->proxy_url = copy(o->proxy_url);
-	a->username = copy(o->username);
-	a->password = copy(o->password);
+	a->socket = copy(o->socket);
+	a->socket_server = copy(o->socket_server);
 	a->headers = copy(o->headers);
 	a->ca_data = copy(o->ca_data);
 	a->cert_data = copy(o->cert_data);
@@ -76,7 +77,7 @@ bool http_access_init(struct http_access *a, const struct http_options *o, struc
 	credfile_init(&a->token_file, o->token_file);
 	if (o->token)
 		buf_add_str(&a->token, o->token);
-	if (!check_files(a, err))
+	if (!check_files(a, err) || (o->token_file && !read_token(a, err)))
 		return false;
 	(void)http_access_refresh(a);
 	return true;
@@ -87,11 +88,11 @@ void http_access_fini(struct http_access *a)
 	free(a->user_agent);
 	free(a->tls_server_name);
 	free(a->proxy_url);
-	free(a->username);
+	free(a->socket);
+	free(a->socket_server);
 	free(a->headers);
 	free(a->ca_data);
 	free(a->cert_data);
-	free_secret(a->password);
 	free_secret(a->key_data);
 	credfile_fini(&a->ca_file);
 	credfile_fini(&a->cert_file);
@@ -174,7 +175,7 @@ static void add_headers(const struct http_access *a, const struct http_request *
 	if (r->body)
 		add_header(lists, "Content-Type",
 			   r->content_type ? r->content_type : "application/json");
-	if (a->token.len) {
+	if (a->token.len && strncmp(r->url, "https://", 8) == 0) {
 		char *bearer = xasprintf("Bearer %s", buf_str(&a->token));
 
 		add_header(lists, "Authorization", bearer);
@@ -226,11 +227,8 @@ bool http_access_apply(const struct http_access *a, const struct http_request *r
 	set_proxy(a->proxy_url ? a->proxy_url : "", easy);
 	if (a->user_agent)
 		curl_easy_setopt(easy, CURLOPT_USERAGENT, a->user_agent);
-	if (a->username && !a->token.len) {
-		curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
-		curl_easy_setopt(easy, CURLOPT_USERNAME, a->username);
-		curl_easy_setopt(easy, CURLOPT_PASSWORD, a->password ? a->password : "");
-	}
+	if (a->socket && curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, a->socket) != CURLE_OK)
+		return false;
 	set_tls(a, easy);
 	if (!set_url(a, request->url, easy, lists))
 		return false;

@@ -10,7 +10,7 @@
 
 /* An owned copy of struct http_options. */
 struct http_access {
-	char *user_agent, *tls_server_name, *proxy_url, *username, *password, *headers;
+	char *user_agent, *tls_server_name, *proxy_url, *socket, *socket_server, *headers;
 	char *ca_data, *cert_data, *key_data;
 	struct credfile ca_file, cert_file, key_file, token_file;
 	struct buf token;
@@ -23,12 +23,13 @@ struct http_lists {
 	struct curl_slist *headers, *connect_to;
 };
 
-/* Initializes a zeroed `a`, which always needs http_access_fini(). Fails on an unreadable file. */
+/* Initializes a zeroed `a`, which always needs http_access_fini(). Fails on an unusable file. */
 bool http_access_init(struct http_access *a, const struct http_options *o, struct err *err);
 void http_access_fini(struct http_access *a);
 /* Reloads a changed token. Returns true if a TLS file has changed, which needs new connections. */
 bool http_access_refresh(struct http_access *a);
-/* Sets the URL, headers, proxy, TLS options and credentials. Returns false for an invalid URL. */
+/* Sets the URL, headers, proxy, TLS options and credentials. Returns false if libcurl rejects the
+ * URL or the socket. */
 bool http_access_apply(const struct http_access *a, const struct http_request *request, CURL *easy,
 		       struct http_lists *lists);
 void http_lists_fini(struct http_lists *lists);

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Resolves clusters, users and contexts across kubeconfig files (v1 Config) as kubectl does. No
- * I/O; referenced files are not opened.
- *
- * Of the legacy auth providers, only oidc is supported, using the token that kubectl has stored.
- * Exec credential plugins are recorded but not run.
+ * Resolves the cluster, user and context of one kubeconfig (v1 Config). The user can have a client
+ * certificate or a token. No I/O; referenced files are not opened.
  */
 #include "lib/kube/client/kubeconfig.h"
 
-#include <assert.h>
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +16,7 @@
 
 #define DATA_MAX ((size_t)1 << 20) /* maximum bytes of a decoded certificate or key */
 
-/* A cluster, user or context entry, and the kubeconfig file that defines it. */
+/* A cluster, user or context entry, or the whole kubeconfig. */
 struct entry {
 	struct json_object *value; /* NULL: none */
 	const char *path;          /* path of the kubeconfig file */
@@ -28,27 +24,22 @@ struct entry {
 	const char *name;
 };
 
-static bool find_entry(const struct kubeconfig_file *files, size_t n, const char *list,
-		       const char *member, const char *name, struct entry *out, struct err *err)
+static bool find_entry(const struct entry *file, const char *list, const char *member,
+		       const char *name, struct entry *out, struct err *err)
 {
-	for (size_t i = 0; i < n; i++) {
-		struct json_object *all = kube_json_get(files[i].object, list);
-		struct json_object *found = kube_json_get(json_find(all, "name", name), member);
+	struct json_object *all = kube_json_get(file->value, list);
+	struct json_object *found = kube_json_get(json_find(all, "name", name), member);
 
-		if (all && !json_object_is_type(all, json_type_array))
-			return err_set(err, "%s: %s is not a list", files[i].path, list);
-		if (!json_object_is_type(found, json_type_object))
-			continue;
-		*out = (struct entry){
-			.value = found, .path = files[i].path, .list = list, .name = name};
-		return true;
-	}
-	return err_set(err, "no entry \"%s\" in %s", name, list);
+	*out = (struct entry){.value = found, .path = file->path, .list = list, .name = name};
+	if (all && !json_object_is_type(all, json_type_array))
+		return err_set(err, "%s is not a list", list);
+	return json_object_is_type(found, json_type_object) ||
+	       err_set(err, "no entry \"%s\" in %s", name, list);
 }
 
 static bool entry_err(struct err *err, const struct entry *e, const char *field, const char *reason)
 {
-	return err_set(err, "%s: %s \"%s\": %s: %s", e->path, e->list, e->name, field, reason);
+	return err_set(err, "%s \"%s\": %s: %s", e->list, e->name, field, reason);
 }
 
 /* Copies a string field. Sets *out to NULL if the field is absent, null or empty. */
@@ -83,7 +74,6 @@ static bool get_path(const struct entry *e, const char *field, char **out, struc
 	const char *slash;
 	char *name;
 
-	assert(e->path);
 	slash = strrchr(e->path, '/');
 	if (!get_str(e, field, &name, err))
 		return false;
@@ -165,53 +155,6 @@ static bool read_cluster(struct kube_config *c, const struct entry *e, struct er
 		       &c->ca_data, err);
 }
 
-static bool check_user(const struct kube_config *c, const struct entry *e, struct err *err)
-{
-	if ((c->cert_file || c->cert_data) != (c->key_file || c->key_data))
-		return entry_err(err, e, "client-certificate",
-				 "the certificate and key must be set together");
-	if (c->password && !c->username)
-		return entry_err(err, e, "password", "needs a username");
-	return true;
-}
-
-/*
- * Reads the user's exec credential plugin. A command with a slash is resolved against the
- * kubeconfig's directory; others use PATH.
- */
-static bool read_plugin(struct kube_config *c, const struct entry *e, struct err *err)
-{
-	struct entry exec = *e;
-
-	exec.value = kube_json_get(e->value, "exec");
-	if (!exec.value)
-		return true;
-	if (!json_object_is_type(exec.value, json_type_object) ||
-	    !*kube_json_str(exec.value, "command"))
-		return entry_err(err, e, "exec", "command is required");
-	c->plugin_spec = xstrdup(json_object_to_json_string(exec.value));
-	return strchr(kube_json_str(exec.value, "command"), '/')
-		       ? get_path(&exec, "command", &c->plugin, err)
-		       : get_str(&exec, "command", &c->plugin, err);
-}
-
-/* Uses the stored OIDC token, which kubectl refreshes in the kubeconfig. */
-static bool read_provider(struct kube_config *c, const struct entry *e, struct err *err)
-{
-	struct entry config = *e;
-	struct json_object *provider = kube_json_get(e->value, "auth-provider");
-
-	if (!provider || c->token)
-		return true;
-	config.value = kube_json_get(provider, "config");
-	if (strcmp(kube_json_str(provider, "name"), "oidc") != 0)
-		return entry_err(err, e, "auth-provider",
-				 "not supported; use a token or a certificate");
-	return get_str(&config, "id-token", &c->token, err) &&
-	       (c->token || entry_err(err, e, "auth-provider",
-				      "no id-token: kubectl stores one when it logs in"));
-}
-
 /* ---- impersonation ---- */
 
 /* Appends a header line. `suffix` is percent-encoded and appended to the name. */
@@ -259,8 +202,10 @@ static bool build_impersonation(struct buf *out, const struct entry *e, struct e
 			   *uid = kube_json_get(e->value, "as-uid"),
 			   *groups = kube_json_get(e->value, "as-groups"),
 			   *extra = kube_json_get(e->value, "as-user-extra");
+	bool has_extra = json_object_is_type(extra, json_type_object) &&
+			 json_object_object_length(extra) > 0;
 
-	if (!user && (uid || groups || extra))
+	if (!user && (*kube_json_str(e->value, "as-uid") || json_length(groups) > 0 || has_extra))
 		return entry_err(err, e, "as",
 				 "required to impersonate a group, UID or extra field");
 	if ((user && !add_header(out, e, "as", "Impersonate-User", "", user, err)) ||
@@ -290,50 +235,52 @@ static bool read_impersonation(struct kube_config *c, const struct entry *e, str
 	return ok;
 }
 
+/* ---- users and contexts ---- */
+
+static bool read_certificate(struct kube_config *c, const struct entry *e, struct err *err)
+{
+	if (!get_pem(e, "client-certificate", "client-certificate-data", &c->cert_file,
+		     &c->cert_data, err))
+		return false;
+	if (!c->cert_file && !c->cert_data) /* ServiceAccount templates often have a stray key. */
+		return true;
+	return get_pem(e, "client-key", "client-key-data", &c->key_file, &c->key_data, err) &&
+	       (c->key_file || c->key_data || entry_err(err, e, "client-key", "missing"));
+}
+
 static bool read_user(struct kube_config *c, const struct entry *e, struct err *err)
 {
-	if (!read_plugin(c, e, err) || !get_str(e, "token", &c->token, err) ||
-	    !read_provider(c, e, err) || !read_impersonation(c, e, err) ||
-	    !get_path(e, "tokenFile", &c->token_file, err) ||
-	    !get_str(e, "username", &c->username, err) ||
-	    !get_str(e, "password", &c->password, err) ||
-	    !get_pem(e, "client-certificate", "client-certificate-data", &c->cert_file,
-		     &c->cert_data, err) ||
-	    !get_pem(e, "client-key", "client-key-data", &c->key_file, &c->key_data, err))
+	static const char *const unsupported[] = {"exec", "auth-provider", "username", "password"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(unsupported); i++)
+		if (kube_json_get(e->value, unsupported[i]))
+			return entry_err(err, e, unsupported[i],
+					 "not supported; use a token or a certificate");
+	if (!get_str(e, "token", &c->token, err))
 		return false;
-	return check_user(c, e, err);
+	if (c->token && strpbrk(c->token, "\r\n"))
+		return entry_err(err, e, "token", "contains a line break");
+	return get_path(e, "tokenFile", &c->token_file, err) && read_certificate(c, e, err) &&
+	       read_impersonation(c, e, err);
 }
 
-static const char *current_context(const struct kubeconfig_file *files, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		const char *name = kube_json_str(files[i].object, "current-context");
-
-		if (name[0])
-			return name;
-	}
-	return NULL;
-}
-
-static bool read_context(struct kube_config *c, const struct kubeconfig_file *files, size_t n,
-			 const char *context, struct err *err)
+static bool read_context(struct kube_config *c, const struct entry *file, struct err *err)
 {
 	_cleanup_free_ char *cluster_name = NULL, *user_name = NULL;
 	struct entry e = {0}, cluster = {0}, user = {0};
 
-	if (!find_entry(files, n, "contexts", "context", context, &e, err) ||
+	if (!find_entry(file, "contexts", "context", c->context, &e, err) ||
 	    !get_str(&e, "cluster", &cluster_name, err) || !get_str(&e, "user", &user_name, err) ||
 	    !get_str(&e, "namespace", &c->ns, err))
 		return false;
 	if (!cluster_name)
 		return entry_err(err, &e, "cluster", "missing");
-	if (!find_entry(files, n, "clusters", "cluster", cluster_name, &cluster, err) ||
+	if (!find_entry(file, "clusters", "cluster", cluster_name, &cluster, err) ||
 	    !read_cluster(c, &cluster, err))
 		return false;
 	if (!user_name)
 		return true;
-	return find_entry(files, n, "users", "user", user_name, &user, err) &&
-	       read_user(c, &user, err);
+	return find_entry(file, "users", "user", user_name, &user, err) && read_user(c, &user, err);
 }
 
 struct kube_config *kube_config_free(struct kube_config *c)
@@ -342,36 +289,35 @@ struct kube_config *kube_config_free(struct kube_config *c)
 		return NULL;
 	char *const non_secret[] = {c->server,     c->tls_server_name, c->proxy_url, c->ca_file,
 				    c->ca_data,    c->cert_file,       c->cert_data, c->key_file,
-				    c->token_file, c->username,        c->ns,        c->source,
-				    c->plugin,     c->plugin_spec,     c->headers,   c->context};
+				    c->token_file, c->socket,          c->ns,        c->source,
+				    c->headers,    c->context};
 	for (size_t i = 0; i < ARRAY_SIZE(non_secret); i++)
 		free(non_secret[i]);
 	free_secret(c->key_data);
 	free_secret(c->token);
-	free_secret(c->password);
 	free(c);
 	return NULL;
 }
 
-struct kube_config *kubeconfig_build(const struct kubeconfig_file *files, size_t n,
+struct kube_config *kubeconfig_build(struct json_object *file, const char *path,
 				     const char *context, struct err *err)
 {
 	struct kube_config *c;
 
-	for (size_t i = 0; i < n; i++)
-		if (!json_object_is_type(files[i].object, json_type_object)) {
-			(void)err_set(err, "%s: not a kubeconfig", files[i].path);
-			return NULL;
-		}
+	if (!json_object_is_type(file, json_type_object)) {
+		(void)err_set(err, "not a kubeconfig");
+		return NULL;
+	}
 	if (!context || !context[0])
-		context = current_context(files, n);
-	if (!context) {
+		context = kube_json_str(file, "current-context");
+	if (!context[0]) {
 		(void)err_set(err, "no current-context is set and no context was specified");
 		return NULL;
 	}
 	c = xcalloc(1, sizeof(*c));
 	c->context = xstrdup(context);
-	if (!read_context(c, files, n, context, err))
+	c->source = xstrdup(path);
+	if (!read_context(c, &(struct entry){.value = file, .path = path}, err))
 		return kube_config_free(c);
 	if (!c->ns)
 		c->ns = xstrdup("default");

@@ -4,10 +4,12 @@
  * create a Deployment that looks like ours, so sources that only an administrator can write are
  * tried first.
  */
+#include "operator/cli/client/namespace.h"
+
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 #include "operator/cli/client/request.h"
 #include "operator/coexist/workload.h"
 #include "operator/webhook/webhook_rules.h"
@@ -37,6 +39,13 @@ static size_t find_controllers(struct api_client *c, const char *scope, struct b
 	return n;
 }
 
+const char *webhook_namespace(json_object *configuration)
+{
+	json_object *first = json_item(kube_json_get(configuration, "webhooks"), 0);
+
+	return json_str_at(kube_json_get(first, "clientConfig"), "service", "namespace");
+}
+
 static bool find_webhook(struct api_client *c, struct buf *name)
 {
 	const struct kube_list_options ours = {.field_selector =
@@ -44,11 +53,7 @@ static bool find_webhook(struct api_client *c, struct buf *name)
 
 	if (!api_client_list(c, &kube_validating_webhooks, NULL, &ours))
 		return false;
-	json_object *hooks = kube_json_get(json_item(c->body, 0), "webhooks");
-
-	if (json_count(hooks) > 0)
-		buf_add_str(name, json_str_at(kube_json_get(json_item(hooks, 0), "clientConfig"),
-					      "service", "namespace"));
+	buf_add_str(name, webhook_namespace(json_item(c->body, 0)));
 	return name->len > 0;
 }
 
@@ -62,16 +67,17 @@ static size_t find_candidates(struct api_client *c, const struct cli_options *op
 	if (find_webhook(c, names))
 		return 1;
 	n = find_controllers(c, NULL, names);
-	_cleanup_free_ char *context_ns = c->forbidden ? cli_context_namespace(opt, &c->err) : NULL;
-
-	return context_ns ? find_controllers(c, context_ns, names) : n;
+	return c->forbidden ? find_controllers(c, connection_namespace(opt->connection), names) : n;
 }
 
 char *cli_find_namespace(const struct cli_options *opt, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
+	struct cli_options once = *opt;
 	struct api_client c;
-	size_t n = api_client_init(&c, opt) ? find_candidates(&c, opt, &names) : 0;
+
+	once.retries = false; /* Do not wait again for an unreachable server. */
+	size_t n = api_client_init(&c, &once) ? find_candidates(&c, opt, &names) : 0;
 
 	api_client_fini(&c);
 	if (n <= 1)

@@ -5,7 +5,7 @@
 #include <json-c/json.h>
 #include <stdlib.h>
 
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 
 static void on_response(void *user, const struct kube_result *r)
 {

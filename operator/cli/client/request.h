@@ -17,7 +17,7 @@ struct api_client {
 	struct err err;
 };
 
-/* Creates a client from the kubeconfig. Call api_client_fini() even on failure. */
+/* Creates a client with cli_connect(). Call api_client_fini() even on failure. */
 bool api_client_init(struct api_client *c, const struct cli_options *opt);
 
 /* Frees the client and the last response. */

@@ -9,6 +9,17 @@
 #include "metallb/config.h"
 #include "operator/cli/output/print.h"
 
+struct connection;
+
+#define CLI_VALUE_FILE   "FILE"
+#define CLI_VALUE_SECRET "SECRET"
+
+/* A connection flag on the command line, which the plugin passes on to kubectl. */
+struct cli_kubectl_flag {
+	const char *name, *value;
+	const char *type; /* the value's name in --help, such as CLI_VALUE_FILE; may be NULL */
+};
+
 struct cli_options {
 	const char *ns;             /* MetalLB's namespace */
 	const char *namespace_flag; /* value of -n, or NULL */
@@ -18,11 +29,14 @@ struct cli_options {
 	enum output output;
 	const char *before; /* plan: directory of manifests to compare with, or NULL */
 	bool cluster;       /* plan: read from the API server */
-	const char *kubeconfig, *context;
+	struct cli_kubectl_flag *kubectl_flags; /* in the order of the command line */
+	size_t n_kubectl_flags;
+	struct connection *connection;       /* NULL if the command needs no cluster */
+	bool retries;                        /* the command outlasts an outage of the API server */
 	const char *fix;                     /* doctor: the fix to apply; NULL to run the checks */
 	bool all;                            /* status: list everything */
 	bool probe;                          /* why: connect to the VIPs */
-	bool watch;                          /* status: refresh on every change */
+	bool watch;                          /* status -w, dashboard: run until interrupted */
 	const char *output_text, *port_text; /* unparsed; NULL if absent */
 	uint16_t port;                       /* dashboard: 0 selects a free port */
 	const char *image;                   /* vip pod: the container image, or NULL */
@@ -66,12 +80,5 @@ int cli_wait(const struct cli_options *opt);
 
 /* Explains which nodes announce a Service and why the other nodes do not. */
 int cli_why(const struct cli_options *opt);
-
-/*
- * Returns the namespace of the installation; the caller frees the string. Returns a copy of opt->ns
- * if no installation is found or the cluster is unreachable. Returns NULL and sets `err` if several
- * namespaces contain an installation.
- */
-char *cli_find_namespace(const struct cli_options *opt, struct err *err);
 
 #endif

@@ -102,6 +102,11 @@ static const struct cli_command commands[] = {
 };
 
 #define AT(member) offsetof(struct cli_options, member)
+#define KUBECTL_FLAG(letter, name, value, choices, help)                                           \
+	{                                                                                          \
+		letter, name, CLI_FOR_KUBECTL, {value, choices},                                   \
+			"status dashboard plan why doctor rebalance wait remove", help             \
+	}
 
 const struct cli_flag cli_flags[] = {
 	{'n',
@@ -163,18 +168,22 @@ const struct cli_flag cli_flags[] = {
 	 "dashboard",
 	 "local port to listen on (default: any free port)"},
 	{0, "image", AT(image), {"IMAGE", ""}, "vip", "container image of the static Pod"},
-	{0,
-	 "kubeconfig",
-	 AT(kubeconfig),
-	 {"FILE"},
-	 "status dashboard plan why doctor rebalance wait remove",
-	 "path to the kubeconfig file"},
-	{0,
-	 "context",
-	 AT(context),
-	 {"NAME", ""},
-	 "status dashboard plan why doctor rebalance wait remove",
-	 "kubeconfig context to use"},
+	KUBECTL_FLAG(0, "kubeconfig", CLI_VALUE_FILE, NULL, "path to the kubeconfig file"),
+	KUBECTL_FLAG(0, "context", "NAME", "", "kubeconfig context to use"),
+	KUBECTL_FLAG(0, "user", "NAME", "", "kubeconfig user to use"),
+	KUBECTL_FLAG('s', "server", "URL", "", "address of the API server"),
+	KUBECTL_FLAG(0, "tls-server-name", "NAME", "", "name in the API server's certificate"),
+	KUBECTL_FLAG(0, "certificate-authority", CLI_VALUE_FILE, NULL, "CA of the API server"),
+	KUBECTL_FLAG(0, "insecure-skip-tls-verify", NULL, NULL, "do not verify the API server"),
+	KUBECTL_FLAG(0, "client-certificate", CLI_VALUE_FILE, NULL, "TLS client certificate"),
+	KUBECTL_FLAG(0, "client-key", CLI_VALUE_FILE, NULL, "key of the client certificate"),
+	KUBECTL_FLAG(0, "token", CLI_VALUE_SECRET, "", "bearer token"),
+	KUBECTL_FLAG(0, "username", "NAME", "", "user for basic authentication"),
+	KUBECTL_FLAG(0, "password", CLI_VALUE_SECRET, "", "password for basic authentication"),
+	KUBECTL_FLAG(0, "as", "USER", "", "user to impersonate"),
+	KUBECTL_FLAG(0, "as-group", "GROUP", "", "group to impersonate; can be repeated"),
+	KUBECTL_FLAG(0, "as-uid", "UID", "", "UID to impersonate"),
+	KUBECTL_FLAG(0, "kuberc", CLI_VALUE_FILE, NULL, "path to kubectl's preferences"),
 	{0, "version", AT(version), {0}, "", "print version and commit"},
 	{'h', "help", AT(help), {0}, "", "show help, in general or for one command"},
 };

@@ -35,7 +35,9 @@ struct cli_command {
 	bool needs_cluster;
 };
 
-#define CLI_FLAGS_MAX 32
+#define CLI_FLAGS_MAX 40
+/* The offset of a connection flag, which is appended to cli_options.kubectl_flags. */
+#define CLI_FOR_KUBECTL offsetof(struct cli_options, kubectl_flags)
 /* The commands that support --output. */
 #define CLI_OUTPUT_COMMANDS "status validate plan why doctor convert"
 

@@ -13,7 +13,7 @@
 #include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 #include "operator/cli/model/cluster.h"
 #include "operator/cli/model/permissions.h"
 #include "operator/cli/model/workloads.h"

@@ -9,7 +9,7 @@
 #include "metallb/cache.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 #include "operator/cli/model/fetch_impl.h"
 #include "operator/cli/vip/vip_poller.h"
 

@@ -10,14 +10,14 @@
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 #include "operator/cli/model/facts.h"
 #include "operator/cli/vip/vip_poller.h"
 
 #define DEBOUNCE        0.03 /* debounce delay in seconds */
 #define TICK            1.
 #define SYNC_TIMEOUT    (5 * USEC_PER_SEC)  /* timeout for the initial lists */
-#define RECONNECT_AFTER (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
+#define RECONNECT_AFTER (30 * USEC_PER_SEC) /* renew the connection after this much failure */
 #define LEASE_INTERVAL  (5 * USEC_PER_SEC)
 /*
  * Without a reply to the request for the Lease. Shorter than the connect timeout, so that the error
@@ -52,7 +52,7 @@ struct fact_watch {
 	ev_timer debounce, tick;
 	usec_t clock_offset; /* API server clock minus local clock */
 	usec_t started_at, healthy_at, next_update;
-	char *problem, *server;
+	char *problem;
 };
 
 /* ---- informers ---- */
@@ -256,8 +256,6 @@ static bool reconnect(struct fact_watch *w, struct err *err)
 	disconnect(w);
 	w->client = client;
 	w->healthy_at = clock_now();
-	free(w->server);
-	w->server = xstrdup(kube_client_server(client));
 	kube_client_get_path(client, "/version", on_version, w);
 	request_lease(w);
 	w->vip_poller = vip_poller_new(client, &w->facts.results[FACT_VIP].value);
@@ -308,16 +306,21 @@ static const char *find_problem(const struct fact_watch *w)
 
 static void update(struct fact_watch *w)
 {
-	usec_t started_at = clock_now();
+	const char *problem = find_problem(w), *cause = connection_error(w->opt.connection);
 	struct err err;
 
 	(void)fact_watch_facts(w); /* An informer that it starts delays the first update. */
 	free(w->problem);
-	w->problem = find_problem(w) ? xstrdup(find_problem(w)) : NULL;
-	if (w->problem && started_at - w->healthy_at > RECONNECT_AFTER)
-		(void)reconnect(w, &err); /* w->problem already reports the failure */
-	if (!w->problem || started_at - w->healthy_at > RECONNECT_AFTER)
-		w->healthy_at = started_at;
+	w->problem = problem ? xstrdup(cause ? cause : problem) : NULL;
+	if (!problem) {
+		w->healthy_at = clock_now();
+	} else if (clock_now() - w->healthy_at > RECONNECT_AFTER) {
+		if (connection_renew(w->opt.connection))
+			(void)reconnect(w, &err); /* w->problem already reports the failure */
+		w->healthy_at = clock_now();
+	}
+	usec_t started_at = clock_now();
+
 	if (!fact_watch_is_complete(w) && started_at - w->started_at < SYNC_TIMEOUT)
 		return;
 	w->on_change(w->user);
@@ -358,7 +361,7 @@ const char *fact_watch_error(const struct fact_watch *w)
 
 const char *fact_watch_server(const struct fact_watch *w)
 {
-	return w->server;
+	return connection_server(w->opt.connection);
 }
 
 struct fact_watch *fact_watch_new(const struct cli_options *opt, void (*on_change)(void *user),
@@ -398,7 +401,6 @@ struct fact_watch *fact_watch_free(struct fact_watch *w)
 		free(w->sources[i].found_ns);
 	facts_fini(&w->facts);
 	free(w->problem);
-	free(w->server);
 	free(w);
 	return NULL;
 }

@@ -8,7 +8,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks.h"
-#include "operator/cli/client/credentials.h"
+#include "operator/cli/client/connection.h"
 #include "operator/cli/model/fetch.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/output/words.h"
@@ -193,24 +193,23 @@ static struct cluster *build_model(const struct cli_options *opt, const struct f
 	return cluster_build(f, &docs, &assumed);
 }
 
-/* Returns "namespace/name" for the operand, which the caller frees, or NULL with `err` set. */
-static char *service_key(const struct cli_options *opt, struct err *err)
+/* Returns "namespace/name" for the operand, which the caller frees. */
+static char *service_key(const struct cli_options *opt)
 {
 	if (strchr(opt->paths[0], '/'))
 		return xstrdup(opt->paths[0]);
-	_cleanup_free_ char *ns = opt->namespace_flag ? xstrdup(opt->namespace_flag)
-						      : cli_context_namespace(opt, err);
-
-	return ns ? kube_key(ns, opt->paths[0]) : NULL;
+	return kube_key(opt->namespace_flag ? opt->namespace_flag
+					    : connection_namespace(opt->connection),
+			opt->paths[0]);
 }
 
 int cli_why(const struct cli_options *opt)
 {
 	_cleanup_(facts_fini) struct facts facts = {0};
 	struct err err;
-	_cleanup_free_ char *key = service_key(opt, &err);
+	_cleanup_free_ char *key = service_key(opt);
 
-	if (!key || !facts_load_service(opt, key, &facts, &err))
+	if (!facts_load_service(opt, key, &facts, &err))
 		return terminal_fail(err.msg);
 	struct cluster *cl = build_model(opt, &facts);
 	const struct cluster_service *service = table_find(&cl->by_key, key);

@@ -90,8 +90,8 @@ def test_credential_plugin(cluster, cli_env, tmp_path):
 
 
 @pytest.mark.parametrize("script, expected", [
-    ("exit 3\n", "login: exit status 3"),
-    ("echo no\n", "login: the output has neither"),
+    ("exit 3\n", "login failed with exit code 3"),
+    ("echo no\n", "getting credentials: decoding stdout"),
 ])
 def test_credential_plugin_failure_is_reported(cluster, cli_env, tmp_path, script, expected):
     result = run("kubectl-metallb", "doctor", "--kubeconfig", with_plugin(cluster, tmp_path, script), env=cli_env)

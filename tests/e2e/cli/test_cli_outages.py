@@ -266,7 +266,8 @@ def test_api_server_unreachable(cluster, tmp_path):
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, "https://127.0.0.1:1", "admin")
     code, out = status_head(config)
-    assert code == 2 and "Failed to connect to 127.0.0.1 port 1 " in out and "Fix: check that the API server is running" in out, out
+    assert code == 2 and "https://127.0.0.1:1: dial tcp 127.0.0.1:1: connect: connection refused" in out, out
+    assert "Fix: check that the API server is running" in out, out
 
 
 def test_without_a_crd(lab):

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -83,12 +84,11 @@ static void assert_rejected(const char *kubeconfig, const char *reason)
 static void test_precedence(void **state)
 {
 	_cleanup_free_ char *flag = xasprintf("%s/flag", dir);
-	_cleanup_free_ char *list = xasprintf("%s/absent::%s/one:%s/two", dir, dir, dir);
+	_cleanup_free_ char *list = xasprintf(":%s/one:", dir);
 
 	(void)state;
 	write_config("flag", "f", "flag");
 	write_config("one", "o", "one");
-	write_config("two", "t", "two");
 	assert_rejected(NULL, "no cluster is configured: pass --kubeconfig");
 	setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
 	setenv("KUBERNETES_SERVICE_PORT", "443", 1);
@@ -97,14 +97,33 @@ static void test_precedence(void **state)
 	assert_server(NULL, NULL, "https://one");
 	assert_server(NULL, "", "https://one");
 	assert_server(flag, NULL, "https://flag");
-	/*
-	 * The context comes from the second file, but the cluster that it names comes from the
-	 * first.
-	 */
-	assert_server(NULL, "t", "https://one");
-	unsetenv("KUBERNETES_SERVICE_HOST");
-	unsetenv("KUBECONFIG");
-	assert_int_equal(access(flag, R_OK), 0);
+	setenv("KUBECONFIG", "one:two", 1);
+	assert_rejected(NULL, "KUBECONFIG \"one:two\" must name exactly one file");
+}
+
+static void test_home_in_a_pod(void **state)
+{
+	struct kube_config_options options = {.context = "h"};
+	_cleanup_free_ char *kube = xasprintf("%s/.kube", dir);
+	struct err err;
+
+	(void)state;
+	setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
+	setenv("KUBERNETES_SERVICE_PORT", "443", 1);
+	assert_null(kube_config_load(&options, &err));
+	assert_non_null(strstr(err.msg, ".kube/config: No such file"));
+	assert_int_equal(mkdir(kube, 0700), 0);
+	write_config(".kube/config", "h", "home");
+	assert_rejected(NULL, "in-cluster: ");
+	assert_server(NULL, "h", "https://home");
+	options = (struct kube_config_options){.prefer_home = true};
+	struct kube_config *c = kube_config_load(&options, &err);
+
+	assert_non_null(c);
+	assert_string_equal(c->server, "https://home");
+	assert_int_equal(unlink(c->source), 0);
+	assert_int_equal(rmdir(kube), 0);
+	kube_config_free(c);
 }
 
 static void test_files_that_cannot_be_read(void **state)
@@ -114,7 +133,7 @@ static void test_files_that_cannot_be_read(void **state)
 	(void)state;
 	assert_rejected(absent, "absent: No such file or directory");
 	setenv("KUBECONFIG", absent, 1);
-	assert_rejected(NULL, "none of the files in KUBECONFIG exists");
+	assert_rejected(NULL, "absent: No such file or directory");
 	unsetenv("KUBECONFIG");
 	assert_rejected(write_file("broken", "a: [1\n"), "broken: line 2: did not find");
 	assert_rejected(write_file("empty", ""), "empty: contains no YAML document");
@@ -160,7 +179,7 @@ static int make_dir(void **state)
 
 static int remove_dir(void **state)
 {
-	static const char *const names[] = {"flag", "one", "two", "broken", "empty", "token"};
+	static const char *const names[] = {"flag", "one", "broken", "empty", "token"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
@@ -206,6 +225,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_precedence, set_up),
+		cmocka_unit_test_setup(test_home_in_a_pod, set_up),
 		cmocka_unit_test_setup(test_files_that_cannot_be_read, set_up),
 		cmocka_unit_test_setup(test_credential_file, set_up),
 		cmocka_unit_test(test_credential_file_attributes),

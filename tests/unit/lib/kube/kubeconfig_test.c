@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kubeconfig files: contexts, merging, file and inline credentials, and errors.
+ * kubeconfig files: contexts, file and inline credentials, and errors.
  */
 #include "lib/kube/client/kubeconfig.h"
 
@@ -29,8 +29,7 @@ static struct json_object *parse(const char *text)
 static struct kube_config *build(const char *text, const char *context, struct err *err)
 {
 	struct json_object *o = parse(text);
-	struct kubeconfig_file file = {.path = "/etc/kube/config", .object = o};
-	struct kube_config *c = kubeconfig_build(&file, 1, context, err);
+	struct kube_config *c = kubeconfig_build(o, "/etc/kube/config", context, err);
 
 	json_object_put(o);
 	return c;
@@ -49,7 +48,7 @@ static const char full[] =
 	"   certificate-authority: x, insecure-skip-tls-verify: true}}\n"
 	"users:\n"
 	"- {name: u1, user: {client-certificate: /abs.crt, client-key-data: S0VZ}}\n"
-	"- {name: u2, user: {token: t, tokenFile: tf, username: joe, password: pw}}\n";
+	"- {name: u2, user: {token: t, tokenFile: tf, client-key-data: S0VZ, as-user-extra: {}}}\n";
 
 static void test_contexts(void **state)
 {
@@ -76,38 +75,14 @@ static void test_contexts(void **state)
 	assert_true(c->insecure);
 	assert_string_equal(c->token, "t");
 	assert_string_equal(c->token_file, "/etc/kube/tf");
-	assert_string_equal(c->username, "joe");
-	assert_string_equal(c->password, "pw");
+	assert_null(c->key_data);
+	assert_null(c->headers);
 	assert_string_equal(c->ns, "default");
 	kube_config_free(c);
 
 	c = build(full, "bare", &err);
 	assert_null(c->token);
 	kube_config_free(c);
-}
-
-static void test_merge_first_wins(void **state)
-{
-	struct json_object *a = parse("contexts: [{name: x, context: {cluster: c, user: u}}]\n"
-				      "users: [{name: u, user: {tokenFile: t}}]\n");
-	struct json_object *b = parse("current-context: x\n"
-				      "contexts: [{name: x, context: {cluster: wrong}}]\n"
-				      "clusters: [{name: c, cluster: {server: 'https://s', "
-				      "certificate-authority: ca}}]\n"
-				      "users: [{name: u, user: {token: wrong}}]\n");
-	struct kubeconfig_file files[] = {{"/a/one", a}, {"/b/two", b}};
-	struct err err = {0};
-	struct kube_config *c = kubeconfig_build(files, 2, NULL, &err);
-
-	(void)state;
-	assert_non_null(c);
-	assert_string_equal(c->server, "https://s");
-	assert_string_equal(c->ca_file, "/b/ca");
-	assert_string_equal(c->token_file, "/a/t");
-	assert_null(c->token);
-	kube_config_free(c);
-	json_object_put(a);
-	json_object_put(b);
 }
 
 #define WITH(cluster, user)                                                                        \
@@ -119,52 +94,48 @@ static void test_errors(void **state)
 	static const struct {
 		const char *text, *reason;
 	} cases[] = {
-		{"[]", "/etc/kube/config: not a kubeconfig"},
+		{"[]", "not a kubeconfig"},
 		{"{}", "no current-context is set and no context was specified"},
 		{"current-context: x", "no entry \"x\" in contexts"},
-		{"{current-context: x, contexts: 7}", "/etc/kube/config: contexts is not a list"},
+		{"{current-context: x, contexts: 7}", "contexts is not a list"},
 		{"{current-context: x, contexts: [7, {name: x}, {name: x, context: 5}]}",
 		 "no entry \"x\" in contexts"},
 		{"{current-context: x, contexts: [{name: x, context: {user: u}}]}",
-		 "/etc/kube/config: contexts \"x\": cluster: missing"},
+		 "contexts \"x\": cluster: missing"},
 		{"{current-context: x, contexts: [{name: x, context: {cluster: c}}]}",
 		 "no entry \"c\" in clusters"},
-		{WITH("", ""), "/etc/kube/config: clusters \"c\": server: missing"},
-		{WITH("server: 5", ""), "/etc/kube/config: clusters \"c\": server: not a string"},
+		{WITH("", ""), "clusters \"c\": server: missing"},
+		{WITH("server: 5", ""), "clusters \"c\": server: not a string"},
 		{WITH("server: 'ftp://x'", ""),
-		 "/etc/kube/config: clusters \"c\": server: must begin with https:// or http://"},
+		 "clusters \"c\": server: must begin with https:// or http://"},
 		{WITH("server: s, insecure-skip-tls-verify: 'yes'", ""),
-		 "/etc/kube/config: clusters \"c\": insecure-skip-tls-verify: not a boolean"},
+		 "clusters \"c\": insecure-skip-tls-verify: not a boolean"},
 		{WITH("server: s, certificate-authority-data: '%'", ""),
-		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not base64-encoded "
+		 "clusters \"c\": certificate-authority-data: not base64-encoded "
 		 "PEM data"},
 		{WITH("server: s, certificate-authority-data: AAAA", ""),
-		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not base64-encoded "
+		 "clusters \"c\": certificate-authority-data: not base64-encoded "
 		 "PEM data"},
-		{WITH("server: s", "exec: {args: [aws]}"),
-		 "/etc/kube/config: users \"u\": exec: command is required"},
-		{WITH("server: s", "auth-provider: {name: gcp}"),
-		 "/etc/kube/config: users \"u\": auth-provider: not supported; use a token or a "
-		 "certificate"},
-		{WITH("server: s", "auth-provider: {name: oidc, config: {client-id: k}}"),
-		 "/etc/kube/config: users \"u\": auth-provider: no id-token: kubectl stores one "
-		 "when it logs in"},
+		{WITH("server: s", "token: t, exec: {command: aws}"),
+		 "users \"u\": exec: not supported; use a token or a certificate"},
+		{WITH("server: s", "auth-provider: {name: oidc}"),
+		 "users \"u\": auth-provider: not supported; use a token or a certificate"},
+		{WITH("server: s", "token: \"a\\nb: c\""),
+		 "users \"u\": token: contains a line break"},
+		{WITH("server: s", "token: \"a\\rb\""),
+		 "users \"u\": token: contains a line break"},
 		{WITH("server: s", "as: \"a\\r\\nb: c\""),
-		 "/etc/kube/config: users \"u\": as: contains a control character"},
-		{WITH("server: s", "as: [a]"), "/etc/kube/config: users \"u\": as: not a string"},
-		{WITH("server: s", "as-groups: [a]"), "/etc/kube/config: users \"u\": as: required "
+		 "users \"u\": as: contains a control character"},
+		{WITH("server: s", "as: [a]"), "users \"u\": as: not a string"},
+		{WITH("server: s", "as-groups: [a]"), "users \"u\": as: required "
 						      "to impersonate a group, UID or extra field"},
-		{WITH("server: s", "as: a, as-groups: b"),
-		 "/etc/kube/config: users \"u\": as-groups: not a list"},
+		{WITH("server: s", "as: a, as-groups: b"), "users \"u\": as-groups: not a list"},
 		{WITH("server: s", "as: a, as-user-extra: [b]"),
-		 "/etc/kube/config: users \"u\": as-user-extra: not an object"},
-		{WITH("server: s", "client-certificate: x"),
-		 "/etc/kube/config: users \"u\": client-certificate: the certificate and key must "
-		 "be set together"},
-		{WITH("server: s", "password: x"),
-		 "/etc/kube/config: users \"u\": password: needs a username"},
-		{WITH("server: \"a\\0b\"", ""),
-		 "/etc/kube/config: clusters \"c\": server: contains a NUL character"},
+		 "users \"u\": as-user-extra: not an object"},
+		{WITH("server: s", "client-certificate: x"), "users \"u\": client-key: missing"},
+		{WITH("server: s", "username: x"),
+		 "users \"u\": username: not supported; use a token or a certificate"},
+		{WITH("server: \"a\\0b\"", ""), "clusters \"c\": server: contains a NUL character"},
 	};
 
 	(void)state;
@@ -182,8 +153,7 @@ static void test_impersonation(void **state)
 	struct kube_config *c =
 		build(WITH("server: s",
 			   "as: 'jane doe', as-uid: '7', as-groups: [ops, 'a:b'], as-user-extra: "
-			   "{'example.org/scope%': [v, w]}, auth-provider: {name: oidc, config: "
-			   "{id-token: t}}"),
+			   "{'example.org/scope%': [v, w]}, token: t"),
 		      NULL, &err);
 
 	(void)state;
@@ -203,7 +173,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_contexts),
-		cmocka_unit_test(test_merge_first_wins),
 		cmocka_unit_test(test_errors),
 		cmocka_unit_test(test_impersonation),
 	};
