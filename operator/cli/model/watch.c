@@ -164,12 +164,15 @@ static void source_read(struct fact_watch_source *s)
 	size_t first = 0;
 
 	if (!kube_informer_is_synced(s->informer)) {
-		if (res->value) /* keep the old value while resyncing after a reconnect */
-			return;
+		bool forbidden = kube_informer_is_forbidden(s->informer);
+		bool not_served = kube_informer_is_not_served(s->informer);
+
+		if (res->value && !forbidden && !not_served)
+			return; /* See has_old_list(). */
+		json_object_put(res->value);
 		free(res->error);
-		res->forbidden = kube_informer_is_forbidden(s->informer);
-		res->error = NULL;
-		if (!kube_informer_is_not_served(s->informer))
+		*res = (struct fact_result){.forbidden = forbidden};
+		if (!not_served)
 			res->error = xstrdup(error ? error : "not synced yet");
 		return;
 	}
@@ -304,12 +307,21 @@ static const char *find_problem(const struct fact_watch *w)
 	return w->lease_failed ? w->facts.results[FACT_LEASE].error : NULL;
 }
 
+/* Returns whether a fact still has its value from before the last reconnect. */
+static bool has_old_list(const struct fact_watch *w)
+{
+	for (const struct fact_watch_source *s = w->sources; s < w->sources + w->n_sources; s++)
+		if (w->facts.results[s->fact].value && !kube_informer_is_synced(s->informer))
+			return true;
+	return false;
+}
+
 static void update(struct fact_watch *w)
 {
+	(void)fact_watch_facts(w); /* An informer that it starts delays the first update. */
 	const char *problem = find_problem(w), *cause = connection_error(w->opt.connection);
 	struct err err;
 
-	(void)fact_watch_facts(w); /* An informer that it starts delays the first update. */
 	free(w->problem);
 	w->problem = problem ? xstrdup(cause ? cause : problem) : NULL;
 	if (!problem) {
@@ -356,7 +368,7 @@ const struct facts *fact_watch_facts(struct fact_watch *w)
 
 const char *fact_watch_error(const struct fact_watch *w)
 {
-	return w->problem;
+	return w->problem || !has_old_list(w) ? w->problem : "still reading after a reconnect";
 }
 
 const char *fact_watch_server(const struct fact_watch *w)
