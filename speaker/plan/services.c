@@ -31,6 +31,7 @@ struct service_state {
 	struct ip last_vips[2];    /* by IP family; kept while the status lacks the VIP */
 	/* By IP family, the VIP that this speaker saw the Service receive, until it is served. */
 	struct ip new_vips[2];
+	bool has_candidates[2]; /* by IP family, for layer 2, as of the last reconciliation */
 	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
 	size_t n_reported[2];
 	struct unannounced unannounced;
@@ -456,6 +457,9 @@ static void vips_sync(struct services *s, const char *key, const struct service 
  * Delays the first layer 2 announcement if the Service has a new VIP or its first endpoint. The
  * wait is fixed, because no proxy reports when it has the rule for a VIP. A VIP that returns is not
  * new, or another controller that keeps removing it would keep it silent.
+ *
+ * The conflict probe runs during this wait, so a VIP that has had no traffic also waits when it
+ * gets its first candidate, as from an L2Advertisement that is created later.
  */
 static void first_announcement_update(struct services *s, const char *key,
 				      const struct announce_decision *d, usec_t now)
@@ -466,11 +470,18 @@ static void first_announcement_update(struct services *s, const char *key,
 	size_t at;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
-		struct ip *last = &state->last_vips[ip_family_index(d->ips[i].family)];
+		const struct ip *ip = &d->ips[i];
+		size_t family = ip_family_index(ip->family);
+		bool has_candidates = i < d->l2.n_ips && d->l2.ips[i].n_candidates > 0;
+		bool unused = ip_eq(&state->new_vips[family], ip) &&
+			      !(old && announces(&old->d, ANNOUNCE_BGP, ip));
 
-		was_announceable &= ip_eq(last, &d->ips[i]) ||
-				    (old && decision_find_ip(&old->d, &d->ips[i], &at));
-		*last = d->ips[i];
+		was_announceable &= ip_eq(&state->last_vips[family], ip) ||
+				    (old && decision_find_ip(&old->d, ip, &at));
+		if (unused && has_candidates && !state->has_candidates[family])
+			was_announceable = false;
+		state->last_vips[family] = *ip;
+		state->has_candidates[family] = has_candidates;
 	}
 	state->has_endpoints = d->counts->n_serving > 0;
 	if (lifecycle_has_planned(&s->ctx->lifecycle) && state->has_endpoints && !was_announceable)

@@ -244,6 +244,60 @@ static void test_yields_if_the_first_pod_starts_later(void **ctx)
 	lab_finish(lab);
 }
 
+/* Returns a speaker whose Service "a" has had its IP for long, but no L2Advertisement. */
+static struct lab *lab_without_layer2(bool bgp)
+{
+	struct lab *lab = lab_running();
+
+	cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
+	if (!bgp)
+		cache_remove(lab->cache, API_BGPADVERTISEMENT, NS "/bgp");
+	run_with(lab, &nobody, S);
+	service_create(lab, "a", "", "");
+	run_with(lab, &nobody, 100 * S);
+	assert_false(is_announced(lab));
+	return lab;
+}
+
+static void layer2_add(struct lab *lab)
+{
+	put(lab, API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS "','name':'l2'}}");
+}
+
+static void test_yields_if_the_advertisement_is_created_later(void **ctx)
+{
+	struct lab *lab = lab_without_layer2(false);
+
+	(void)ctx;
+	layer2_add(lab);
+	run_with(lab, &host, 10 * S);
+	assert_false(is_announced(lab));
+	assert_true(has_event(lab, "AnnouncementSuppressed d/a"));
+	lab_finish(lab);
+}
+
+/* The VIP may have traffic, either from BGP or from an earlier L2Advertisement. */
+static void test_advertisement_does_not_delay_a_used_ip(void **ctx)
+{
+	(void)ctx;
+	for (int bgp = 0; bgp <= 1; bgp++) {
+		struct lab *lab = lab_without_layer2(bgp);
+
+		if (!bgp) {
+			layer2_add(lab);
+			run_with(lab, &nobody, 10 * S);
+			assert_true(is_announced(lab));
+			cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
+			run_with(lab, &nobody, 10 * S);
+			assert_false(is_announced(lab));
+		}
+		layer2_add(lab);
+		run_with(lab, &host, RULES_WAIT / 2);
+		assert_true(is_announced(lab));
+		lab_finish(lab);
+	}
+}
+
 static void test_requested_ip_does_not_yield(void **ctx)
 {
 	static const char *const requests[][2] = {
@@ -399,6 +453,8 @@ int main(void)
 		cmocka_unit_test(test_ambiguous_host),
 		cmocka_unit_test(test_yields_until_the_host_releases_the_ip),
 		cmocka_unit_test(test_yields_if_the_first_pod_starts_later),
+		cmocka_unit_test(test_yields_if_the_advertisement_is_created_later),
+		cmocka_unit_test(test_advertisement_does_not_delay_a_used_ip),
 		cmocka_unit_test(test_requested_ip_does_not_yield),
 		cmocka_unit_test(test_speaker_only_installation_does_not_yield),
 		cmocka_unit_test(test_existing_ip_does_not_yield),
