@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Values as users type them, many pools, and the sources that docs/how-to/gitops.md describes."""
 
+import json
 import re
+import shlex
 import shutil
 import subprocess
 
 import pytest
 import yaml
 
+from tests.e2e.docs.steps import step
 from tests.helm.chart import CHART, ROOT, ChartError, both_helms, objects, render, requires_helm, run
 from tests.helm.inputs import nest, resources, tenants
 from tests.kubeadm import docs
@@ -87,6 +90,16 @@ def test_chart_without_symbolic_links(tmp_path, as_text, helm):
     with pytest.raises(ChartError, match='symbolic links.* are missing.*"(.*)" in docs/how-to/gitops.md') as error:
         render(chart=source, helm=helm)
     assert docs.section("how-to/gitops", re.search('see "(.*?)"', str(error.value))[1])
+
+
+def test_renumbering_with_helm_equals_the_kubectl_steps():
+    values = {}
+    for command, number in zip(docs.commands("how-to/pools", "Renumber a pool with Helm"), (1, 5), strict=True):
+        words = shlex.split(command)
+        spec = render(values, *words[words.index("--set"):])["IPAddressPool", "local"]["spec"]
+        patch = json.loads(shlex.split(step("how-to/pools", "Renumber a pool", number))[-1])["spec"]
+        assert spec == {field: value for field, value in patch.items() if value is not None}
+        values = {"ipAddressPools": {"local": spec}}
 
 
 def test_kustomization_with_a_git_url(tmp_path):
