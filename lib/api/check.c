@@ -106,11 +106,10 @@ void check_shape(struct check *c, const struct shape *shape, json_object *json, 
 	}
 	json_object_object_foreach(json, key, value)
 	{
-		(void)value;
 		if (top && (strcmp(key, "apiVersion") == 0 || strcmp(key, "kind") == 0 ||
 			    strcmp(key, "metadata") == 0))
 			continue;
-		if (!shape_find(shape, key))
+		if (value && !shape_find(shape, key))
 			add_unknown(c, shape, key);
 	}
 }

@@ -8,16 +8,16 @@
 
 #include "lib/api/check.h"
 
-/* An empty string selects the default. */
+/* Where it is listed, an empty string selects the default. */
 #define ONE_OF(...)                                                                                \
 	.enums = (const char *const[])                                                             \
 	{                                                                                          \
-		__VA_ARGS__, "", NULL                                                              \
+		__VA_ARGS__, NULL                                                                  \
 	}
 
 static const struct field port_fields[] = {
 	{"name", FT_STRING, FF_MAX, .max = 63, .pattern = "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$"},
-	{"protocol", FT_STRING, ONE_OF("TCP", "UDP", "SCTP")},
+	{"protocol", FT_STRING, ONE_OF("TCP", "UDP", "SCTP", "")},
 	{"appProtocol", FT_STRING},
 	{"port", FT_INT, FF_REQUIRED | FF_MIN | FF_MAX, .min = 1, .max = UINT16_MAX},
 	{"targetPort", FT_CUSTOM},
@@ -31,7 +31,7 @@ static const struct field spec_fields[] = {
 	{"clusterIPs", FT_STRINGS},
 	{"externalIPs", FT_STRINGS},
 	{"externalName", FT_STRING},
-	{"externalTrafficPolicy", FT_STRING, ONE_OF("Cluster", "Local")},
+	{"externalTrafficPolicy", FT_STRING, ONE_OF("Cluster", "Local", "")},
 	{"healthCheckNodePort", FT_INT},
 	{"internalTrafficPolicy", FT_STRING, ONE_OF("Cluster", "Local")},
 	{"ipFamilies", FT_STRINGS},
@@ -42,10 +42,10 @@ static const struct field spec_fields[] = {
 	{"ports", FT_LIST, FF_LISTMAP, .list_key = "name", .shape = &port_shape},
 	{"publishNotReadyAddresses", FT_BOOL},
 	{"selector", FT_MAP},
-	{"sessionAffinity", FT_STRING, ONE_OF("None", "ClientIP")},
+	{"sessionAffinity", FT_STRING, ONE_OF("None", "ClientIP", "")},
 	{"sessionAffinityConfig", FT_CUSTOM},
 	{"trafficDistribution", FT_STRING},
-	{"type", FT_STRING, ONE_OF("ClusterIP", "NodePort", "LoadBalancer", "ExternalName")},
+	{"type", FT_STRING, ONE_OF("ClusterIP", "NodePort", "LoadBalancer", "ExternalName", "")},
 };
 static const struct shape spec_shape = SHAPE(spec_fields, struct service);
 
@@ -66,6 +66,11 @@ void check_service(struct check *c, json_object *json, json_object *old)
 	if (json_length(ports) > 1 && json_find(ports, "name", ""))
 		check_add_at(c, "spec.ports", SCHEMA_REQUIRED,
 			     "each of several ports needs a name");
+	if (!old && json_length(kube_json_get(spec, "ipFamilies")) > 1 &&
+	    !strstr(kube_json_str(spec, "ipFamilyPolicy"), "DualStack") &&
+	    json_is(spec, "type", "LoadBalancer"))
+		check_add_at(c, "spec.ipFamilyPolicy", SCHEMA_INVALID,
+			     "must be PreferDualStack or RequireDualStack for two ipFamilies");
 	json_for_each (kube_json_get(spec, "ipFamilies"), family) {
 		const char *name = json_object_get_string(family);
 

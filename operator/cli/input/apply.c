@@ -92,20 +92,35 @@ static void report_unknown(struct docs *d, const struct doc *doc)
 			   doc->api_version);
 }
 
-/* kubectl asks the API server to reject unknown fields. */
+static bool has_webhook(const struct doc *doc)
+{
+	return doc->kind < CONFIG_KIND_COUNT || doc->kind == API_METALLB;
+}
+
+/*
+ * kubectl asks the API server to reject unknown fields. The server then drops the status of a
+ * custom resource, and validates the rest.
+ */
 static bool check_schema(struct docs *d, const struct doc *doc)
 {
+	json_object *old = doc->replaces ? doc->replaces->json : NULL;
 	struct schema_report report;
 
-	api_schema_check(doc->kind, doc->json, doc->replaces ? doc->replaces->json : NULL, &report);
-	for (size_t i = 0; i < report.n_issues; i++)
-		doc_report(d, doc, "error", report.issues[i].field, "%s", report.issues[i].detail);
+	api_schema_check(doc->kind, doc->json, old, &report);
 	for (size_t i = 0; i < report.unknown.n; i++)
 		doc_report(d, doc, "error", report.unknown.items[i], "unknown field%s%s%s",
 			   *report.suggestions.items[i] ? ": did you mean " : "",
 			   report.suggestions.items[i], *report.suggestions.items[i] ? "?" : "");
-	bool ok = report.n_issues + report.unknown.n == 0;
+	bool ok = report.unknown.n == 0;
 
+	if (has_webhook(doc) && kube_json_get(doc->json, "status")) {
+		json_object_object_del(doc->json, "status");
+		schema_report_fini(&report);
+		api_schema_check(doc->kind, doc->json, old, &report);
+	}
+	for (size_t i = 0; i < report.n_issues; i++)
+		doc_report(d, doc, "error", report.issues[i].field, "%s", report.issues[i].detail);
+	ok = ok && report.n_issues == 0;
 	schema_report_fini(&report);
 	return ok;
 }
@@ -134,11 +149,6 @@ static void complete_service(const struct doc *doc)
 }
 
 /* ---- the webhook ---- */
-
-static bool has_webhook(const struct doc *doc)
-{
-	return doc->kind < CONFIG_KIND_COUNT || doc->kind == API_METALLB;
-}
 
 static void snapshot_before(struct apply *a, const struct doc *doc)
 {

@@ -56,6 +56,10 @@ ACCEPTED = {
     "json_with_trailing_comma": as_list(POOL_JSON, SERVICE_JSON, ""),
     "flow_yaml": "".join(f"{yaml.safe_dump(each, default_flow_style=True)}---\n" for each in yaml.safe_load_all(BOTH)),
     "null_annotation": BOTH.replace("note: x", "note: null"),
+    "null_unknown_field": f"{POOL}  protocol:\n---\n{service_with('topologyKeys: null')}",
+    "empty_status": f"{POOL}status: {{}}\n---\n{SERVICE}",  # as from MetalLB's ConfigMap converter
+    "invalid_status": f"{POOL}status: {{assignedIPv4: many}}\n---\n{SERVICE}",
+    "empty_policy": POOL + "---\n" + service_with("externalTrafficPolicy: '', sessionAffinity: ''"),
     "headless_without_ports": BOTH + "---\n{apiVersion: v1, kind: Service, metadata: {name: h}, spec: {clusterIP: None}}",
     "every_service_field": POOL + "---\n" + service_with(
         "allocateLoadBalancerNodePorts: false, externalIPs: [198.51.100.1], externalTrafficPolicy: Local, ipFamilies: [IPv4], "
@@ -93,6 +97,7 @@ REJECTED = {
     "service_group": (SERVICE.replace("v1", "apps/v1"), 1, "use apiVersion: v1"),
     "service_kind": (SERVICE.replace("Service", "service"), 1, "there is no kind service"),
     "unknown_field": (f"{POOL}  autoassign: false\n", 1, "spec.autoassign: unknown field: did you mean autoAssign?"),
+    "unknown_status": (f"{POOL}status: {{free: 1}}\n", 1, "status.free: unknown field"),
     "unknown_metadata": (POOL.replace("name: lan", "name: lan, lables: {a: b}"), 1, "metadata.lables: unknown field"),
     "other_namespace": (POOL.replace("metallb-system", "default"), 1, "must be created in the namespace"),
     "unquoted_annotation": (SERVICE.replace("note: x", "metallb.io/allow-shared-ip: true"), 1, "must be a string"),
@@ -104,6 +109,8 @@ REJECTED = {
     "service_type": (SERVICE.replace("LoadBalancer", "Loadbalancer"), 1, "spec.type"),
     "service_policy": (service_with("externalTrafficPolicy: local"), 1, "spec.externalTrafficPolicy"),
     "service_family": (service_with("ipFamilies: [ipv6]"), 1, "spec.ipFamilies"),
+    "service_two_families": (service_with("ipFamilies: [IPv4, IPv6]"), 1, "spec.ipFamilyPolicy: must be PreferDualStack"),
+    "service_empty_family_policy": (service_with("ipFamilyPolicy: ''"), 1, "spec.ipFamilyPolicy"),
     "service_without_ports": (SERVICE.replace("{port: 80}", ""), 1, "spec.ports: is required"),
     "service_unnamed_ports": (SERVICE.replace("{port: 80}", "{port: 80}, {port: 81}"), 1, "needs a name"),
     "service_quoted_port": (SERVICE.replace("80", "'80'"), 1, "spec.ports[0].port"),
