@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates the manifest of a Service as the API server of Kubernetes 1.34 does: the names, types
- * and allowed values of all fields of the spec, and the rules for its list of ports. The tables are
- * not used for decoding, which reads only some fields and tolerates new ones (core.c).
+ * and allowed values of all fields of the spec, and the rules for its ports, IPs and type. The
+ * tables are not used for decoding, which reads only some fields and tolerates new ones (core.c).
  */
+#include <ctype.h>
 #include <string.h>
 
 #include "lib/api/check.h"
+#include "metallb/buf.h"
+#include "metallb/ip.h"
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
 
 /* Where it is listed, an empty string selects the default. */
 #define ONE_OF(...)                                                                                \
@@ -55,6 +60,95 @@ static const struct field fields[] = {
 };
 const struct shape check_service_shape = SHAPE(fields, struct service);
 
+/* The name of a container port: an IANA service name (RFC 6335, section 5.1). */
+static bool is_port_name(const char *s)
+{
+	size_t len = strlen(s);
+
+	return len <= 15 && strspn(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == len &&
+	       strspn(s, "0123456789-") < len && s[0] != '-' && s[len - 1] != '-' &&
+	       !strstr(s, "--");
+}
+
+static void check_ports(struct check *c, json_object *ports)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+
+	json_for_each (ports, port) {
+		json_object *target = kube_json_get(port, "targetPort");
+		const char *name = kube_json_str(port, "targetPort");
+		const char *protocol = kube_json_str(port, "protocol");
+		_cleanup_free_ char *key =
+			xasprintf("%d/%s", json_object_get_int(kube_json_get(port, "port")),
+				  *protocol ? protocol : "TCP");
+		int64_t number = *name ? 0 : json_object_get_int64(target);
+
+		if (table_set(&seen, key, c))
+			check_add_at(c, "spec.ports", SCHEMA_INVALID, "port %s is repeated", key);
+		if ((*name && !is_port_name(name)) || number < 0 || number > UINT16_MAX)
+			check_add_at(
+				c, "spec.ports", SCHEMA_INVALID,
+				"targetPort %.100s is neither a port number without quotes nor "
+				"a port name",
+				json_object_get_string(target));
+	}
+}
+
+/* The API server tolerates leading zeros, and spaces around a CIDR. */
+static void check_ips(struct check *c, json_object *spec, const char *field, bool are_cidrs)
+{
+	json_for_each (kube_json_get(spec, field + strlen("spec.")), item) {
+		const char *text = json_object_get_string(item) ?: "";
+		_cleanup_(buf_fini) struct buf plain = {0};
+		struct prefix prefix;
+
+		for (const char *s = text; *s; s++) {
+			bool is_leading_zero = *s == '0' && isdigit((unsigned char)s[1]) &&
+					       !(plain.len && isxdigit(plain.data[plain.len - 1]));
+
+			if (!is_leading_zero && !(are_cidrs && isspace((unsigned char)*s)))
+				buf_add_char(&plain, *s);
+		}
+		if (!(are_cidrs ? prefix_parse(buf_str(&plain), &prefix)
+				: ip_parse(buf_str(&plain), &prefix.ip)))
+			check_add_at(c, field, SCHEMA_INVALID, "\"%.100s\" is not %s", text,
+				     are_cidrs ? "a CIDR" : "an IP address");
+	}
+}
+
+/* Reports the fields of a new Service that its type forbids. */
+static void check_type(struct check *c, json_object *spec)
+{
+	bool is_balancer = json_is(spec, "type", "LoadBalancer");
+	bool has_node_ports = is_balancer || json_is(spec, "type", "NodePort");
+	bool has_node_port = false;
+
+	json_for_each (kube_json_get(spec, "ports"), port)
+		has_node_port |= json_object_get_int(kube_json_get(port, "nodePort")) != 0;
+	const struct {
+		const char *field;
+		bool is_forbidden;
+	} rules[] = {
+		{"spec.clusterIP: None", has_node_ports && json_is(spec, "clusterIP", "None")},
+		{"a nodePort",
+		 has_node_port && !has_node_ports && !json_is(spec, "type", "ExternalName")},
+		{"spec.externalTrafficPolicy",
+		 *kube_json_str(spec, "externalTrafficPolicy") && !has_node_ports &&
+			 json_length(kube_json_get(spec, "externalIPs")) == 0},
+		{"spec.loadBalancerClass",
+		 !is_balancer && kube_json_get(spec, "loadBalancerClass")},
+		{"spec.loadBalancerSourceRanges",
+		 !is_balancer && json_length(kube_json_get(spec, "loadBalancerSourceRanges")) > 0},
+		{"spec.allocateLoadBalancerNodePorts",
+		 !is_balancer && kube_json_get(spec, "allocateLoadBalancerNodePorts")},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
+		if (rules[i].is_forbidden)
+			check_add_at(c, "spec.type", SCHEMA_INVALID, "does not allow %s",
+				     rules[i].field);
+}
+
 void check_service(struct check *c, json_object *json, json_object *old)
 {
 	json_object *spec = kube_json_get(json, "spec"), *ports = kube_json_get(spec, "ports");
@@ -71,6 +165,13 @@ void check_service(struct check *c, json_object *json, json_object *old)
 	    json_is(spec, "type", "LoadBalancer"))
 		check_add_at(c, "spec.ipFamilyPolicy", SCHEMA_INVALID,
 			     "must be PreferDualStack or RequireDualStack for two ipFamilies");
+	if (!old)
+		check_type(c, spec);
+	if (kube_json_get(spec, "loadBalancerClass") && !*kube_json_str(spec, "loadBalancerClass"))
+		check_add_at(c, "spec.loadBalancerClass", SCHEMA_INVALID, "must not be empty");
+	check_ports(c, ports);
+	check_ips(c, spec, "spec.externalIPs", false);
+	check_ips(c, spec, "spec.loadBalancerSourceRanges", true);
 	json_for_each (kube_json_get(spec, "ipFamilies"), family) {
 		const char *name = json_object_get_string(family);
 

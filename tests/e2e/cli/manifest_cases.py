@@ -60,6 +60,8 @@ ACCEPTED = {
     "empty_status": f"{POOL}status: {{}}\n---\n{SERVICE}",  # as from MetalLB's ConfigMap converter
     "invalid_status": f"{POOL}status: {{assignedIPv4: many}}\n---\n{SERVICE}",
     "empty_policy": POOL + "---\n" + service_with("externalTrafficPolicy: '', sessionAffinity: ''"),
+    "lenient_ips": POOL + "---\n" + service_with("loadBalancerSourceRanges: [' 192.0.2.7/24 ', 010.0.100.0/08, '2001:0db8::/32'], externalIPs: [198.051.100.1]"),
+    "one_port_twice": BOTH.replace("{port: 80}", "{name: a, port: 53, targetPort: dns-2}, {name: b, port: 53, protocol: UDP, targetPort: 0}"),
     "headless_without_ports": BOTH + "---\n{apiVersion: v1, kind: Service, metadata: {name: h}, spec: {clusterIP: None}}",
     "every_service_field": POOL + "---\n" + service_with(
         "allocateLoadBalancerNodePorts: false, externalIPs: [198.51.100.1], externalTrafficPolicy: Local, ipFamilies: [IPv4], "
@@ -111,6 +113,17 @@ REJECTED = {
     "service_family": (service_with("ipFamilies: [ipv6]"), 1, "spec.ipFamilies"),
     "service_two_families": (service_with("ipFamilies: [IPv4, IPv6]"), 1, "spec.ipFamilyPolicy: must be PreferDualStack"),
     "service_empty_family_policy": (service_with("ipFamilyPolicy: ''"), 1, "spec.ipFamilyPolicy"),
+    "service_repeated_port": (SERVICE.replace("{port: 80}", "{name: a, port: 80}, {name: b, port: 80, protocol: TCP}"), 1, "port 80/TCP is repeated"),
+    "service_quoted_target_port": (SERVICE.replace("{port: 80}", "{port: 80, targetPort: '8080'}"), 1, "targetPort 8080 is neither"),
+    "service_large_target_port": (SERVICE.replace("{port: 80}", "{port: 80, targetPort: 80800}"), 1, "targetPort 80800 is neither"),
+    "service_source_range": (service_with("loadBalancerSourceRanges: [192.0.2.1]"), 1, '"192.0.2.1" is not a CIDR'),
+    "service_external_ip": (service_with("externalIPs: [192.0.2.1/32]"), 1, "is not an IP address"),
+    "service_empty_class": (service_with("loadBalancerClass: ''"), 1, "spec.loadBalancerClass: must not be empty"),
+    "service_headless": (service_with("clusterIP: None"), 1, "does not allow spec.clusterIP: None"),
+    "service_node_port": (SERVICE.replace("LoadBalancer", "ClusterIP").replace("{port: 80}", "{port: 80, nodePort: 30080}"), 1, "does not allow a nodePort"),
+    **{f"cluster_ip_with_{field}": (service_with(f"{field}: {value}").replace("type: LoadBalancer", "type: ClusterIP"), 1, f"does not allow spec.{field}")
+       for field, value in {"externalTrafficPolicy": "Local", "loadBalancerClass": "a/b", "loadBalancerSourceRanges": "[192.0.2.0/24]",
+                            "allocateLoadBalancerNodePorts": "false"}.items()},
     "service_without_ports": (SERVICE.replace("{port: 80}", ""), 1, "spec.ports: is required"),
     "service_unnamed_ports": (SERVICE.replace("{port: 80}", "{port: 80}, {port: 81}"), 1, "needs a name"),
     "service_quoted_port": (SERVICE.replace("80", "'80'"), 1, "spec.ports[0].port"),
