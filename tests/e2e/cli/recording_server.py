@@ -28,6 +28,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             server.changed.wait()
             return
         body = b'{"metadata":{"resourceVersion":"1"},"items":[]}'
+        if self.path.endswith("/configmaps/kube-proxy"):
+            body = b'{"data":{"config.conf":"kind: KubeProxyConfiguration"}}'
         self.send_response(server.status)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
@@ -114,7 +116,8 @@ class Machine(contextlib.ExitStack):
     def start(self, *args, **options):
         """Starts the plugin in its own process group, as a shell does. output() returns what it has printed."""
         with open(self.home / "output", "w") as file:
-            process = subprocess.Popen([PROGRAM, *args], **{
+            # A test run in the background ignores SIGINT, which the plugin would inherit.
+            process = subprocess.Popen(["env", "--default-signal=INT", PROGRAM, *args], **{
                 "env": self.env, "stdin": subprocess.DEVNULL, "stdout": file, "stderr": file, "process_group": 0, **options})
         self.callback(process.wait)
         self.callback(lambda: group(process) and os.killpg(process.pid, signal.SIGKILL))

@@ -126,6 +126,8 @@ def test_the_fixes_of_doctor_carry_over_every_setting(old):
         "runtimeClassName": "runc",
         "containers": [{"name": "main", "resources": {"limits": {"memory": "100Mi"}}}],
     }
+    old.apply({"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"}, "value": 1000},
+              {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": "runc"}, "handler": "runc"})
     template = {"metadata": {"annotations": {"example.org/owner": "it's $(mine)"}}, "spec": pod}
     old.kubectl("-n", SYSTEM, "patch", "deployment/controller", "-p", json.dumps({"spec": {"template": template}}))
     pod["containers"][0].update(args=flags, env=env)
