@@ -101,7 +101,7 @@ LIBRARY.add(("clusterroles", "bind"))
 # Writes without resourceNames: the user chooses the names, or the verb is create, which RBAC cannot restrict by name.
 ANY_NAME = {
     ("events", "create"), ("events", "patch"), ("services/status", "patch"), ("ipaddresspools/status", "patch"),
-    ("bgppeers/status", "patch"), ("metallbs/status", "patch"), ("metallbs", "create"), ("bgpsessions", "patch"),
+    ("bgppeers/status", "patch"), ("metallbs/status", "patch"), ("metallbs", "create"), ("bgpsessions", "patch"), ("bgpsessions", "delete"),
     ("leases", "create"), ("tokenreviews", "create"), ("subjectaccessreviews", "create"),
 }
 MANIFESTS = sorted(ROOT.glob("operator/install/manifests/*.yaml"))

@@ -34,7 +34,7 @@ def running(cluster, prefix):
 
 
 def helper_of(speaker):
-    return int(wait_until(lambda: subprocess.run(["pgrep", "-P", str(speaker)], stdout=subprocess.PIPE, check=False).stdout, TIMEOUT, "the helper"))
+    return int(wait_until(lambda: subprocess.run(["pgrep", "--oldest", "-P", str(speaker)], stdout=subprocess.PIPE, check=False).stdout, TIMEOUT, "the helper"))
 
 
 def assert_noticed(message):
