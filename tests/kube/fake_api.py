@@ -189,7 +189,7 @@ class FakeApi:
         self.frontend = Frontend(self.port, port, frontend_options) if has_frontend else None
         if self.frontend:
             self.port, self.url = self.frontend.port, self.frontend.url
-        if pki:
+        if pki and not has_frontend:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(f"{pki}-server.crt", f"{pki}-server.key")
             self.server.socket = context.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
