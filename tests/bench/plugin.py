@@ -182,7 +182,7 @@ def installation(n_nodes):
 
 def announced_service(i, scale, families):
     """Returns a Service with a VIP of each family, and the objects that belong to the Service."""
-    number, tenant = divmod(i, TENANTS * scale)
+    number, tenant = i % 3, i * TENANTS // SERVICES  # the same at each scale, because nothing is deleted
     name, namespace, owner, cluster_ip = f"s{i}", f"t{tenant}", node_name(i % (NODES * scale)), ip("10.96.1.0", i)
     cluster_ips = [cluster_ip, ip("fd00:96::100", i)][:families]
     ingress = [{"ip": ip(cidr.partition("/")[0], number)} for cidr in pool_ranges(tenant)[:families]]
