@@ -33,6 +33,24 @@ def test_a_skip_fails_only_in_ci(tmp_path, skip, ci):
     assert (result.returncode != 0) == bool(ci), result.stdout
 
 
+@pytest.mark.parametrize(("name", "code", "error"), [
+    ("hack/new", "def double(n): return 2 * n", "missing a type annotation"),
+    ("config/new.py", "def double(n: int) -> str: return 2 * n", "Incompatible return value"),
+    ("hack/new", "def double(n: int) -> int: return 2 * n", ""),
+    ("hack/plot", "def double(n): return 2 * n", ""),
+    ("tests/new.py", "def double(n): return 2 * n", ""),
+])
+def test_new_python_outside_the_tests_is_typed(tmp_path, name, code, error):
+    for directory in "hack", "config", "tests":
+        (tmp_path / directory).mkdir()
+    for script in "hack/lint", "hack/lib.sh":
+        shutil.copy(ROOT / script, tmp_path / script)
+    (tmp_path / name).write_text(f"#!/usr/bin/python3\n{code}\n")
+    subprocess.run("git init -q && git add .", shell=True, cwd=tmp_path, check=True)
+    result = subprocess.run([tmp_path / "hack/lint", "types"], capture_output=True, text=True, check=False)
+    assert (result.returncode != 0) == bool(error) and error in result.stdout, result
+
+
 def test_the_summary_hides_no_result(tmp_path):
     """Runs a part with one test three times: the test cannot run, then fails, and then passes."""
     project = tmp_path / "project"
