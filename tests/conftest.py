@@ -5,6 +5,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import threading
 
 import pytest
 
@@ -23,7 +24,9 @@ def pytest_configure(config):
     reports.enter_context(sanitizers.collect())
     config.add_cleanup(reports.close)
     # Like Ctrl-C, SIGTERM tears the clusters down and reports the failures so far.
-    signal.signal(signal.SIGTERM, lambda *_: pytest.exit("terminated by SIGTERM", pytest.ExitCode.INTERRUPTED))
+    # xdist starts a worker on another thread if the main one is still busy, and only the main one can handle signals.
+    if threading.current_thread() is threading.main_thread():
+        signal.signal(signal.SIGTERM, lambda *_: pytest.exit("terminated by SIGTERM", pytest.ExitCode.INTERRUPTED))
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 
 from tests.support import crashes, evidence
 
@@ -192,7 +193,8 @@ class Cluster:
         """Tears everything down in reverse order, continuing after errors."""
         failures = []
         # Ignore SIGINT and SIGTERM, because an interrupted teardown would leak resources.
-        before = {number: signal.signal(number, signal.SIG_IGN) for number in (signal.SIGINT, signal.SIGTERM)}
+        numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
+        before = {number: signal.signal(number, signal.SIG_IGN) for number in numbers}
         while self._undo:
             try:
                 self._undo.pop()()
