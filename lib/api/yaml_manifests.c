@@ -147,7 +147,7 @@ static bool read_json(struct yaml_input *in, struct cursor *c, struct err *err)
 		if (!parse_json(in, &next, &value, &json_err)) {
 			if (count > 1)
 				return err_set(err, "%s", json_err.msg);
-			/* Either error can be the one that the author needs. */
+			/* The input may be meant as JSON or as YAML, so report both errors. */
 			return !is_object || read_yaml(in, c, err) ||
 			       err_wrap(err, "%s; as YAML", json_err.msg);
 		}

@@ -519,7 +519,7 @@ static bool is_muted(const struct service_vip *v)
 
 /*
  * Reports whether conflictPolicy has its default. MetalLB's pod template comes with MetalLB's CRD,
- * in which nobody could set Warn, so that is the default there.
+ * which lacks that field, so Warn is the default there.
  */
 static bool new_vips_yield(const struct service_vip *v)
 {
