@@ -12,47 +12,32 @@
 #define YEAR_0     ((usec_t)-62167219200) /* seconds since 1970 */
 #define YEAR_10000 ((usec_t)253402300800)
 
-/*
- * Formats `wall` as a UTC date and time, to whole seconds. Returns the remaining microseconds,
- * nonnegative even before 1970.
- */
-static int format_date(usec_t wall, char *buf, size_t capacity)
+/* Formats `wall` in UTC, with 0, 3 or 6 decimal places of the second. */
+static char *format(usec_t wall, int places, char *buf, size_t size)
 {
 	int micro = (int)(((wall % USEC_PER_SEC) + USEC_PER_SEC) % USEC_PER_SEC);
 	time_t t = (time_t)((wall - micro) / USEC_PER_SEC);
 	struct tm tm;
+	size_t n = strftime(buf, size, "%4Y-%m-%dT%H:%M:%S", gmtime_r(&t, &tm));
 
-	gmtime_r(&t, &tm);
-	/* The modulo operations let the compiler bound the output length. */
-	snprintf(buf, capacity, "%04u-%02u-%02uT%02u:%02u:%02u",
-		 (unsigned)(tm.tm_year + 1900) % 10000, (unsigned)(tm.tm_mon + 1) % 100,
-		 (unsigned)tm.tm_mday % 100, (unsigned)tm.tm_hour % 100, (unsigned)tm.tm_min % 100,
-		 (unsigned)tm.tm_sec % 100);
-	return micro;
+	snprintf(buf + n, size - n, places ? ".%0*dZ" : "Z", places,
+		 places == 3 ? micro / 1000 : micro);
+	return buf;
 }
 
 char *clock_format_rfc3339(usec_t wall, char buf[32])
 {
-	format_date(wall, buf, 31);
-	return strcat(buf, "Z");
+	return format(wall, 0, buf, 32);
 }
 
 char *clock_format_rfc3339_milli(usec_t wall, char buf[40])
 {
-	int micro = format_date(wall, buf, 31);
-	size_t n = strlen(buf);
-
-	snprintf(buf + n, 40 - n, ".%03dZ", micro / 1000);
-	return buf;
+	return format(wall, 3, buf, 40);
 }
 
 char *clock_format_rfc3339_micro(usec_t wall, char buf[40])
 {
-	int micro = format_date(wall, buf, 31);
-	size_t n = strlen(buf);
-
-	snprintf(buf + n, 40 - n, ".%06dZ", micro);
-	return buf;
+	return format(wall, 6, buf, 40);
 }
 
 /* Parses exactly n decimal digits into *v and advances *s past them. */
