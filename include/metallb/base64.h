@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Base64 with padding (RFC 4648, section 4). No I/O.
+ * Base64 with padding (RFC 4648, section 4). The decoder is ours, because OpenSSL's accepts other
+ * input than Go's, which decides what a Secret or a kubeconfig contains. No I/O.
  */
 #ifndef METALLB_BASE64_H
 #define METALLB_BASE64_H

@@ -18,6 +18,8 @@ void buf_fini(struct buf *b);  /* free and reset to empty */
 void buf_clear(struct buf *b); /* empties the buffer but keeps its capacity */
 /* Like buf_fini(), but first wipes the whole capacity. */
 void buf_fini_secret(struct buf *b);
+/* Makes room for n more bytes and a NUL, which the caller writes. `len` is unchanged. */
+void buf_reserve(struct buf *b, size_t n);
 void buf_add(struct buf *b, const void *data, size_t n);
 void buf_add_str(struct buf *b, const char *s);
 void buf_add_char(struct buf *b, char c);

@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "metallb/base64.h"
 
+#include <openssl/evp.h>
 #include <stdint.h>
 #include <string.h>
+
+#include "metallb/json.h"
+#include "metallb/xalloc.h"
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 void base64_encode(struct buf *out, const void *data, size_t n)
 {
-	const unsigned char *in = data;
+	buf_reserve(out, (n + 2) / 3 * 4);
+	out->len += (size_t)EVP_EncodeBlock((unsigned char *)out->data + out->len, data, (int)n);
+}
 
-	for (size_t i = 0; i < n; i += 3) {
-		unsigned bits = (unsigned)in[i] << 16 | (i + 1 < n ? (unsigned)in[i + 1] << 8 : 0) |
-				(i + 2 < n ? in[i + 2] : 0);
-		char group[4] = {digits[bits >> 18], digits[bits >> 12 & 63],
-				 i + 1 < n ? digits[bits >> 6 & 63] : '=',
-				 i + 2 < n ? digits[bits & 63] : '='};
+/* Defined here, so that programs can use JSON without loading OpenSSL. */
+json_object *json_base64(const void *data, size_t len)
+{
+	_cleanup_(buf_fini_secret) struct buf text = {0};
 
-		buf_add(out, group, sizeof(group));
-	}
+	base64_encode(&text, data, len);
+	return json_secret(buf_str(&text));
 }
 
 bool base64_decode(const char *text, const char *skip, void *out, size_t *len)

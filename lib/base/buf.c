@@ -12,7 +12,7 @@
 #include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
-static void buf_reserve(struct buf *b, size_t n)
+void buf_reserve(struct buf *b, size_t n)
 {
 	assert(n < SIZE_MAX / 4 && b->len < SIZE_MAX / 4);
 	size_t want = b->len + n + 1;

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "metallb/base64.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
 /* ---- templates ---- */
@@ -277,18 +277,6 @@ json_object *json_secret(const char *text)
 	json_object *string = json_object_new_string(text);
 
 	json_object_set_userdata(string, NULL, wipe);
-	return string;
-}
-
-json_object *json_base64(const void *data, size_t len)
-{
-	_cleanup_(buf_fini) struct buf text = {0};
-
-	base64_encode(&text, data, len);
-	json_object *string = json_secret(buf_str(&text));
-
-	if (text.data)
-		explicit_bzero(text.data, text.len);
 	return string;
 }
 
