@@ -25,8 +25,6 @@ void buf_add_str(struct buf *b, const char *s);
 void buf_add_char(struct buf *b, char c);
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) __attribute__((format(printf, 2, 0)));
-/* Appends `s` as a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
-void buf_add_json_str(struct buf *b, const char *s, size_t len);
 /* Keeps only the first `len` bytes. */
 void buf_truncate(struct buf *b, size_t len);
 /* Removes the first n bytes. */

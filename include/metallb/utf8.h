@@ -26,6 +26,8 @@ size_t utf8_trim(const char **s, size_t n);
  * printable ASCII. Backslashes are kept, so escaping is idempotent.
  */
 void utf8_escape(const char *s, size_t n, struct buf *out);
+/* Appends n bytes of text, with U+FFFD in place of each invalid byte. */
+void utf8_repair(const char *text, size_t n, struct buf *out);
 /*
  * Converts a file's content to UTF-8 as kubectl does, and removes its byte order mark. The content
  * is UTF-16 if the mark says so. Invalid sequences become U+FFFD, except after the mark of UTF-8.

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "metallb/asan.h"
-#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
 void buf_reserve(struct buf *b, size_t n)
@@ -100,41 +99,6 @@ void buf_printf(struct buf *b, const char *fmt, ...)
 	va_start(ap, fmt);
 	buf_vprintf(b, fmt, ap);
 	va_end(ap);
-}
-
-void buf_add_json_str(struct buf *b, const char *str, size_t len)
-{
-	static const char hex[] = "0123456789abcdef";
-	const uint8_t *s = (const uint8_t *)str;
-
-	buf_add_char(b, '"');
-	for (size_t i = 0; i < len;) {
-		size_t n = utf8_len(s + i, len - i);
-
-		if (n == 0) {
-			buf_add_str(b, "\\ufffd");
-			n = 1;
-		} else if (n == 3 && memcmp(s + i, "\xef\xbf\xbd", n) == 0) {
-			/*
-			 * Escape a literal U+FFFD too, so that decoding and encoding the output
-			 * again yields the same text.
-			 */
-			buf_add_str(b, "\\ufffd");
-		} else if (s[i] == '"' || s[i] == '\\') {
-			buf_add_char(b, '\\');
-			buf_add_char(b, (char)s[i]);
-		} else if (s[i] == '\n') {
-			buf_add_str(b, "\\n");
-		} else if (s[i] < 0x20 || s[i] == 0x7f) {
-			char esc[6] = {'\\', 'u', '0', '0', hex[s[i] >> 4], hex[s[i] & 15]};
-
-			buf_add(b, esc, sizeof(esc));
-		} else {
-			buf_add(b, s + i, n);
-		}
-		i += n;
-	}
-	buf_add_char(b, '"');
 }
 
 void buf_consume(struct buf *b, size_t n)

@@ -203,39 +203,6 @@ json_object *json_child(json_object *object, const char *key, const char *empty)
 
 /* ---- text ---- */
 
-static void format_value(struct buf *out, json_object *value)
-{
-	const char *separator = "";
-
-	if (json_object_is_type(value, json_type_string)) {
-		buf_add_json_str(out, json_object_get_string(value),
-				 (size_t)json_object_get_string_len(value));
-	} else if (json_object_is_type(value, json_type_array)) {
-		buf_add_char(out, '[');
-		for (size_t i = 0; i < json_object_array_length(value); i++, separator = ",") {
-			buf_add_str(out, separator);
-			format_value(out, json_object_array_get_idx(value, i));
-		}
-		buf_add_char(out, ']');
-	} else if (json_object_is_type(value, json_type_object)) {
-		buf_add_char(out, '{');
-		json_object_object_foreach(value, key, member)
-		{
-			buf_add_str(out, separator);
-			buf_add_json_str(out, key, strlen(key));
-			buf_add_char(out, ':');
-			format_value(out, member);
-			separator = ",";
-		}
-		buf_add_char(out, '}');
-	} else if (json_object_is_type(value, json_type_double) &&
-		   json_object_get_userdata(value)) {
-		buf_add_str(out, json_object_get_userdata(value)); /* the original text */
-	} else {
-		buf_add_str(out, json_object_to_json_string(value));
-	}
-}
-
 void json_write(struct buf *out, const char *fmt, ...)
 {
 	struct parser ps = {.at = fmt};
@@ -244,7 +211,17 @@ void json_write(struct buf *out, const char *fmt, ...)
 	json_object *value = parse_template(&ps);
 
 	va_end(ps.args);
-	format_value(out, value);
+	size_t len;
+	const char *text = json_object_to_json_string_length(
+		value, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE, &len);
+
+	if (!text)
+		abort();
+	utf8_repair(text, len, out);
+	/* The text may contain a json_secret(). It belongs to `value`, or is the constant "null".
+	 */
+	if (value)
+		explicit_bzero((void *)(uintptr_t)text, len);
 	json_object_put(value);
 }
 

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "metallb/buf.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define VALUE_MAX      4096 /* bytes; longer field values are truncated */
@@ -57,9 +58,7 @@ void log_set_text(bool text)
 
 static void add_value(struct buf *b, const char *s)
 {
-	size_t len = strnlen(s, VALUE_MAX);
-
-	buf_add_json_str(b, s, len);
+	json_write(b, "%p", json_object_new_string_len(s, (int)strnlen(s, VALUE_MAX)));
 }
 
 static void add_pair(struct buf *b, const char *key, const char *value)

@@ -120,8 +120,9 @@ static void from_utf16(const uint8_t *s, size_t n, struct buf *out)
 	}
 }
 
-static void from_utf8(const uint8_t *s, size_t n, struct buf *out)
+void utf8_repair(const char *text, size_t n, struct buf *out)
 {
+	const uint8_t *s = (const uint8_t *)text;
 	size_t start = 0;
 
 	for (size_t at = 0, len; at < n; at += len ? len : 1) {
@@ -145,7 +146,7 @@ void utf8_transcode(struct buf *text)
 	else if (text->len >= 2 && (memcmp(s, "\xff\xfe", 2) == 0 || memcmp(s, "\xfe\xff", 2) == 0))
 		from_utf16(s, text->len, &out);
 	else
-		from_utf8(s, text->len, &out);
+		utf8_repair(buf_str(text), text->len, &out);
 	buf_fini(text);
 	*text = out;
 }

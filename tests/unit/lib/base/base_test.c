@@ -17,6 +17,7 @@
 #include "metallb/duration.h"
 #include "metallb/err.h"
 #include "metallb/ip.h"
+#include "metallb/json.h"
 #include "metallb/log.h"
 #include "metallb/metrics.h"
 #include "metallb/multimap.h"
@@ -407,18 +408,18 @@ static void test_json_string(void **state)
 		const char *in, *out;
 	} cases[] = {
 		{"a\"b\\c\n", "\"a\\\"b\\\\c\\n\""},
-		{"\x01\x7f", "\"\\u0001\\u007f\""},
+		{"\x01\x7f", "\"\\u0001\x7f\""},
 		{"\xc3\xa9", "\"\xc3\xa9\""},
-		{"\xc3", "\"\\ufffd\""},
-		{"\xed\xa0\x80", "\"\\ufffd\\ufffd\\ufffd\""},
-		{"\xf4\x90\x80\x80", "\"\\ufffd\\ufffd\\ufffd\\ufffd\""},
+		{"\xc3", "\"\ufffd\""},
+		{"\xed\xa0\x80", "\"\ufffd\ufffd\ufffd\""},
+		{"\xf4\x90\x80\x80", "\"\ufffd\ufffd\ufffd\ufffd\""},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct buf b = {0};
 
-		buf_add_json_str(&b, cases[i].in, strlen(cases[i].in));
+		json_write(&b, "%s", cases[i].in);
 		assert_string_equal(buf_str(&b), cases[i].out);
 		buf_fini(&b);
 	}
