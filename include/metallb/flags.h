@@ -45,6 +45,8 @@ struct flags {
 
 typedef const char *flags_env_fn(const char *name); /* has the semantics of getenv() */
 
+/* Parses a boolean as Go's strconv.ParseBool does. Returns false if `text` is not one. */
+bool flag_parse_bool(const char *text, bool *out);
 bool flag_is_bool(const struct flag *f);
 /* Fills `out` from argv, the environment and the defaults, in that order of precedence. */
 bool flags_parse(const struct flags *f, void *out, int argc, char **argv, flags_env_fn *env,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/flags.h"
 #include "metallb/xalloc.h"
 
 #define NS_PER_MS 1000000
@@ -52,19 +53,12 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 		   duration_format(s->max * NS_PER_MS, max));
 }
 
-/* Accepts the same strings as Go's strconv.ParseBool. */
 static bool bool_parse(const char *text, int64_t *value)
 {
-	static const char *const words[][6] = {{"false", "False", "FALSE", "f", "F", "0"},
-					       {"true", "True", "TRUE", "t", "T", "1"}};
+	bool on = false, ok = flag_parse_bool(text, &on);
 
-	for (size_t i = 0; i < ARRAY_SIZE(words[0]); i++)
-		for (size_t yes = 0; yes < 2; yes++)
-			if (strcmp(text, words[yes][i]) == 0) {
-				*value = (int64_t)yes;
-				return true;
-			}
-	return false;
+	*value = on;
+	return ok;
 }
 
 static bool number_parse(const char *text, int64_t min, int64_t max, int64_t *value)

@@ -22,8 +22,7 @@ static bool number_parse(const char *text, int *out)
 	return true;
 }
 
-/* Accepts the same values as Go's strconv.ParseBool. */
-static bool bool_parse(const char *text, bool *out)
+bool flag_parse_bool(const char *text, bool *out)
 {
 	static const char *const yes[] = {"1", "t", "T", "true", "TRUE", "True"};
 	static const char *const no[] = {"0", "f", "F", "false", "FALSE", "False"};
@@ -52,7 +51,7 @@ static bool flag_set(const struct flags *flags, const struct flag *f, void *out,
 		*(const char **)at = value;
 		return true;
 	case FLAG_BOOL:
-		return bool_parse(value, at) ||
+		return flag_parse_bool(value, at) ||
 		       err_set(err, "--%s: \"%s\" must be true or false", f->name, value);
 	case FLAG_NUMBER:
 		return number_parse(value, at) ||

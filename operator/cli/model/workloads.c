@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "metallb/clock.h"
+#include "metallb/flags.h"
 #include "metallb/keys.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
@@ -189,9 +190,9 @@ const char *workload_arg(json_object *o, const char *name)
 
 bool workload_flag(json_object *o, const char *name, bool fallback)
 {
-	const char *value = workload_arg(o, name);
+	bool on;
 
-	return *value ? strchr("1tT", *value) != NULL : fallback; /* as Go's strconv.ParseBool */
+	return flag_parse_bool(workload_arg(o, name), &on) ? on : fallback;
 }
 
 const char *workload_env(json_object *o, const char *name)
