@@ -31,7 +31,7 @@ target_link_libraries(kubectl_output_core PUBLIC base PkgConfig::JSONC)
 
 # Writes text, JSON and YAML to the terminal.
 add_library(cli_output STATIC output/print.c output/terminal.c)
-target_link_libraries(cli_output PUBLIC cli_model_core)
+target_link_libraries(cli_output PUBLIC cli_model_core PRIVATE PkgConfig::YAML)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)

@@ -11,6 +11,8 @@
 #include "metallb/xalloc.h"
 #include "tests/unit/support/helpers.h"
 
+#define TEN "some text "
+
 /* Takes ownership of `value`. */
 static void expect_yaml(json_object *value, const char *expected)
 {
@@ -43,7 +45,16 @@ static void test_nesting(void **state)
 {
 	(void)state;
 	expect_yaml(json_new("{'a':{'b':'c'}, 'd':[{'e':'f', 'g':[]}]}"),
-		    "a:\n  b: c\nd:\n  - e: f\n    g: []\n");
+		    "a:\n  b: c\nd:\n- e: f\n  g: []\n");
+}
+
+static void test_text_stays_on_one_line(void **state)
+{
+	(void)state;
+	expect_yaml(json_new("[%s]", "a\n\x1b[2J \xc3\xa9 \xc3 \xe2\x80\xae"),
+		    "- \"a\\n\\e[2J \xc3\xa9 \xef\xbf\xbd \\u202e\"\n");
+	expect_yaml(json_new("[%s]", TEN TEN TEN TEN TEN TEN TEN TEN TEN),
+		    "- \"" TEN TEN TEN TEN TEN TEN TEN TEN TEN "\"\n");
 }
 
 int main(void)
@@ -51,6 +62,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_ambiguous_strings_are_quoted),
 		cmocka_unit_test(test_nesting),
+		cmocka_unit_test(test_text_stays_on_one_line),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
