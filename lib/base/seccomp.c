@@ -28,32 +28,14 @@
 #define ARCH AUDIT_ARCH_X86_64
 #elif defined(__aarch64__)
 #define ARCH AUDIT_ARCH_AARCH64
-#elif defined(__powerpc64__) && defined(__LITTLE_ENDIAN__)
-#define ARCH AUDIT_ARCH_PPC64LE
-#elif defined(__s390x__)
-#define ARCH AUDIT_ARCH_S390X
-#elif defined(__riscv) && __riscv_xlen == 64
-#define ARCH AUDIT_ARCH_RISCV64
+#else
+#error "only amd64 and arm64 are supported"
 #endif
-
-#ifdef ARCH
 
 #define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the denylist */
 
-#ifdef __s390x__
-#define CLONE_FLAGS 1 /* index of clone()'s flags argument */
-#else
-#define CLONE_FLAGS 0
-#endif
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-#define LOW_HALF 4
-#else
-#define LOW_HALF 0
-#endif
-
-#define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define LOAD_ARG(i)                                                                                \
-	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[i]) + LOW_HALF)
+#define LOAD(field)    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
+#define LOAD_ARG(i)    LOAD(args[i]) /* the low half, because both are little-endian */
 #define RETURN(action) BPF_STMT(BPF_RET | BPF_K, (action))
 #define FAIL(error)    RETURN(SECCOMP_RET_ERRNO | (error))
 #define ALLOW          RETURN(SECCOMP_RET_ALLOW)
@@ -66,45 +48,29 @@
 #define SOCKET_TYPE_BITS 0xf /* without SOCK_CLOEXEC and SOCK_NONBLOCK */
 #define WRITE_FLAGS      (O_WRONLY | O_RDWR | O_CREAT | O_TRUNC)
 
-/* System calls that old kernel headers do not define are left to the runtime's profile. */
 static const unsigned denied_syscalls[] = {
 	/* process creation */
 	__NR_execve,
 	__NR_execveat,
-#ifdef __NR_fork
-	__NR_fork,
-	__NR_vfork,
-#endif
 	/* process inspection */
 	__NR_ptrace,
 	__NR_process_vm_readv,
 	__NR_process_vm_writev,
 	__NR_kcmp,
-#ifdef __NR_pidfd_getfd
 	__NR_pidfd_getfd,
-#endif
 	/* signals to other processes; see also add_signal_rules() */
 	__NR_kill,
 	__NR_tkill,
 	__NR_rt_sigqueueinfo,
 	__NR_rt_tgsigqueueinfo,
-#ifdef __NR_pidfd_send_signal
 	__NR_pidfd_send_signal,
-#endif
 	/* ways to executable memory other than mmap and mprotect */
 	__NR_memfd_create,
 	__NR_shmat,
 	__NR_personality,
-#ifdef __NR_pkey_mprotect
 	__NR_pkey_mprotect,
-#endif
-/* namespaces and file systems */
-#ifdef __NR_creat
-	__NR_creat,
-#endif
-#ifdef __NR_openat2
+	/* namespaces and file systems */
 	__NR_openat2,
-#endif
 	__NR_unshare,
 	__NR_setns,
 	__NR_mount,
@@ -115,17 +81,13 @@ static const unsigned denied_syscalls[] = {
 	__NR_swapoff,
 	__NR_quotactl,
 	__NR_open_by_handle_at,
-#ifdef __NR_fsopen
 	__NR_open_tree,
 	__NR_move_mount,
 	__NR_fsopen,
 	__NR_fsconfig,
 	__NR_fsmount,
 	__NR_fspick,
-#endif
-#ifdef __NR_mount_setattr
 	__NR_mount_setattr,
-#endif
 	/* kernel administration, and subsystems with a large attack surface */
 	__NR_init_module,
 	__NR_finit_module,
@@ -137,20 +99,9 @@ static const unsigned denied_syscalls[] = {
 	__NR_bpf,
 	__NR_perf_event_open,
 	__NR_userfaultfd,
-#ifdef __NR_io_uring_setup
 	__NR_io_uring_setup,
 	__NR_io_uring_enter,
 	__NR_io_uring_register,
-#endif
-#ifdef __NR_ioperm
-	__NR_ioperm,
-	__NR_iopl,
-	__NR_modify_ldt,
-#endif
-#ifdef __NR_socketcall
-	__NR_socketcall, /* hides its arguments from the filter */
-	__NR_ipc,
-#endif
 	/* keyrings */
 	__NR_add_key,
 	__NR_request_key,
@@ -160,6 +111,14 @@ static const unsigned denied_syscalls[] = {
 	__NR_clock_settime,
 	__NR_sethostname,
 	__NR_setdomainname,
+#ifdef __x86_64__ /* arm64 lacks these. */
+	__NR_fork,
+	__NR_vfork,
+	__NR_creat,
+	__NR_ioperm,
+	__NR_iopl,
+	__NR_modify_ldt,
+#endif
 };
 
 static const struct sock_filter prologue[] = {
@@ -190,11 +149,9 @@ static void rule_add(struct buf *program, unsigned number, const struct sock_fil
 
 static void add_process_rules(struct buf *p)
 {
-#ifdef __NR_clone3
 	/* seccomp cannot inspect clone3's flags. ENOSYS makes libc fall back to clone. */
 	RULE(p, __NR_clone3, FAIL(ENOSYS));
-#endif
-	RULE(p, __NR_clone, LOAD_ARG(CLONE_FLAGS), IF_ANY(CLONE_THREAD), ALLOW, FAIL(EPERM));
+	RULE(p, __NR_clone, LOAD_ARG(0), IF_ANY(CLONE_THREAD), ALLOW, FAIL(EPERM));
 }
 
 /* Denies the calls that make the kernel signal another process. */
@@ -277,13 +234,3 @@ int seccomp_install(bool is_helper)
 
 	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0 ? -errno : 0;
 }
-
-#else
-
-int seccomp_install(bool is_helper)
-{
-	(void)is_helper;
-	return -EOPNOTSUPP;
-}
-
-#endif
