@@ -220,7 +220,7 @@ struct config_finding {
 struct config_report {
 	struct arena *arena;
 	const struct config_finding *findings; /* in the order of the checks */
-	size_t n_findings, n_errors, n_transient;
+	size_t n_findings, n_errors;
 	size_t n_skipped; /* findings with EFFECT_SKIPPED */
 };
 

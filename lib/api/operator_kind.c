@@ -21,7 +21,6 @@ static const struct shape controller_config = SHAPE(config_fields_controller, st
 /* Speaker settings are stored as raw JSON to distinguish an unset value from the default. */
 #define FT_OF_BOOL         FT_BOOL
 #define FT_OF_PORT         FT_INT
-#define FT_OF_NUMBER       FT_INT
 #define FT_OF_TIME         FT_STRING
 #define FT_OF_NONZERO_TIME FT_STRING
 #define X(id, field, flag, env, fallback, type, least, most, member, help)                         \

@@ -220,7 +220,7 @@ static const struct shape error_shape = SHAPE(error_fields, char);
 static const struct field state_status_fields[] = {
 	{"conditions", FT_LIST, FF_LISTMAP, STATE(conditions), .list_key = "type",
 	 .shape = &schema_condition},
-	{"errorSummary", FT_STRING, 0, STATE(error_summary)},
+	{"errorSummary", FT_STRING, FF_SKIP},
 	{"errors", FT_LIST, FF_SKIP, .shape = &error_shape},
 	{"health", FT_OBJECT, .shape = &health_shape},
 	{"result", FT_STRING, 0, STATE(result), .enums = results},

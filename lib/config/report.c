@@ -109,7 +109,6 @@ void report_finish(struct rounds *rounds)
 			continue;
 		out[report->n_findings++] = *f;
 		report->n_errors += f->severity == FINDING_ERROR;
-		report->n_transient += f->severity == FINDING_TRANSIENT;
 		report->n_skipped += f->effect == EFFECT_SKIPPED;
 	}
 	report->findings = out;

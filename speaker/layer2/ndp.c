@@ -9,7 +9,6 @@
 #include "speaker/net/checksum.h"
 
 enum {
-	IP6_HEADER = 40,
 	NEXT_ICMP6 = 58,
 	HOP_LIMIT = 255,
 	OPT_SOURCE_LLA = 1,

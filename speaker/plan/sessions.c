@@ -134,8 +134,6 @@ static void advertisements_publish(const struct sessions *s)
 
 bool sessions_record_carries(struct rd record, const struct ip *ip)
 {
-	if (rd_left(&record) < 2)
-		return true;
 	rd_u8(&record);
 	return !(rd_u8(&record) & (ip->family == IP_V6 ? UNSENT_V6 : UNSENT_V4));
 }

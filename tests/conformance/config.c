@@ -14,6 +14,7 @@
 #include "operator/webhook/admission/admit.h"
 #include "tests/conformance/config_json.h"
 #include "tests/conformance/conformance.h"
+#include "tests/support/findings.h"
 
 struct run {
 	json_object *test;
@@ -214,7 +215,7 @@ static struct config *build(struct run *run, const char *node, bool controller, 
 	struct objects seen = controller ? controller_view(&objs.list) : objs.list;
 
 	config_build(&seen, &opt, &cfg, &report);
-	*errors = report->n_errors + report->n_transient > 0;
+	*errors = findings_count_errors(report) > 0;
 	for (size_t i = 0; *errors && i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 

@@ -10,6 +10,7 @@
 #include "lib/kube/client/parse.h"
 #include "metallb/config.h"
 #include "metallb/xalloc.h"
+#include "tests/support/findings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -63,7 +64,7 @@ static void load(struct lists *l, json_object *json)
 static void check(const struct config *cfg, const struct config_report *report,
 		  const struct objects *objs)
 {
-	size_t bad = report->n_errors + report->n_transient;
+	size_t bad = findings_count_errors(report);
 
 	for (size_t i = 1; i < cfg->n_spans; i++)
 		if (ip_cmp(&cfg->spans[i - 1].range.last, &cfg->spans[i].range.first) >= 0)

@@ -157,7 +157,6 @@ static const struct member endpointslice[] = {
 static const struct pb_message endpointslice_message = MESSAGE(endpointslice);
 
 static const struct member node_spec[] = {
-	{4, PB_BOOL, .name = "unschedulable"},
 	{7, PB_STRING, true, "podCIDRs"},
 };
 static const struct pb_message node_spec_message = MESSAGE(node_spec);

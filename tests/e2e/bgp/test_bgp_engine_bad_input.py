@@ -269,4 +269,4 @@ def test_octet_by_octet(lab, good, as4):
         lab.probe.wait_state("bad")
         wait_for("3 routes", lambda: lab.probe.status("bad")["prefixes_received"] == 3)
         lab.check_good(good)
-    assert lab.probe.status("bad")["updates_malformed"] == 0
+    assert not [event for event in lab.probe.events if event["event"] == "notice"]

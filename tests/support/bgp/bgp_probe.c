@@ -204,7 +204,6 @@ static void put_counters(struct json_object *o, const struct bgp_counters *c)
 	put_num(o, "total_sent", c->total_sent);
 	put_num(o, "total_received", c->total_received);
 	put_num(o, "prefixes_received", c->prefixes_received);
-	put_num(o, "updates_malformed", c->updates_malformed);
 	put_num(o, "established", c->established);
 	put_num(o, "rejected", c->rejected);
 }

@@ -257,7 +257,7 @@ static void core_kinds_are_decoded(void **state)
 			  "'addresses':[{'type':'Hostname','address':'w'},{'type':'InternalIP',"
 			  "'address':'10.9.9.9'}]}}");
 
-	assert_true(n->ready && n->unschedulable && !n->network_unavailable);
+	assert_true(n->ready && !n->network_unavailable);
 	assert_int_equal(n->addresses.n, 1);
 	assert_string_equal(n->addresses.items[0], "10.9.9.9");
 	api_object_free(&n->obj);

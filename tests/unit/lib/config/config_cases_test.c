@@ -304,7 +304,6 @@ static void report_describe(const struct config_report *report, struct buf *out)
 			   type_names[f->obj->kind], f->obj->meta.name, f->field, f->message);
 	}
 	assert_int_equal(report->n_errors, counts[FINDING_ERROR]);
-	assert_int_equal(report->n_transient, counts[FINDING_TRANSIENT]);
 }
 
 /* ---- running ---- */

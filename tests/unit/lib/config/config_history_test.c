@@ -13,6 +13,7 @@
 #include "metallb/announce.h"
 #include "metallb/json.h"
 #include "metallb/yaml.h"
+#include "tests/support/findings.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/helpers.h"
 
@@ -671,7 +672,7 @@ static void store_random(void)
 
 static bool has_errors(void)
 {
-	return site.report->n_errors + site.report->n_transient > 0;
+	return findings_count_errors(site.report) > 0;
 }
 
 /* A first build accepts a duplicate peer, or one without its node's value; see BGPSession. */

@@ -126,7 +126,6 @@ static void test_relabeled_node(void **state)
 		ABSENT(obj.unsupported),
 		COPIED(network_unavailable),
 		COPIED(ready),
-		COPIED(unschedulable),
 		COPIED(addresses),
 		COPIED(has_internal_ip),
 		COPIED(has_external_ip),
@@ -135,7 +134,6 @@ static void test_relabeled_node(void **state)
 	char text[][16] = {"v1", "n", "7", "192.0.2.1", "10.0.0.0/24", "a", "1", "b", "2"};
 	struct kv items[] = {{text[5], text[6]}, {text[7], text[8]}};
 	struct node old = {{API_NODE, text[0], {text[1], .resource_version = text[2]}},
-			   true,
 			   true,
 			   true,
 			   {(const char *[]){text[3]}, 1},
@@ -163,7 +161,7 @@ static void test_relabeled_node(void **state)
 	assert_string_equal(copy->obj.meta.resource_version, "7");
 	assert_true(labels_equal(&copy->obj.meta.labels,
 				 &(struct labels){(struct kv[]){{"a", "1"}, {"b", "2"}}, 2}));
-	assert_true(copy->network_unavailable && copy->ready && copy->unschedulable);
+	assert_true(copy->network_unavailable && copy->ready);
 	assert_true(strs_equal(&copy->addresses, &(struct strs){(const char *[]){"192.0.2.1"}, 1}));
 	assert_true(
 		strs_equal(&copy->pod_cidrs, &(struct strs){(const char *[]){"10.0.0.0/24"}, 1}));

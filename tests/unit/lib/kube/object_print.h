@@ -65,8 +65,7 @@ static inline void slice_print(struct buf *out, const struct endpointslice *s)
 
 static inline void node_print(struct buf *out, const struct node *n)
 {
-	buf_printf(out, " networkUnavailable=%d ready=%d unschedulable=%d", n->network_unavailable,
-		   n->ready, n->unschedulable);
+	buf_printf(out, " networkUnavailable=%d ready=%d", n->network_unavailable, n->ready);
 	strs_print(out, "address", &n->addresses);
 	strs_print(out, "podCIDR", &n->pod_cidrs);
 }

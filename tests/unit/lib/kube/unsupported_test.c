@@ -9,6 +9,7 @@
 #include "lib/api/schema.h"
 #include "metallb/yaml.h"
 #include "speaker/plan/restart_note.h"
+#include "tests/support/findings.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/helpers.h"
 
@@ -296,7 +297,7 @@ static void test_values_beyond_the_schema(void **state)
 			  stored(cases[i].kind, "a", arena_printf(a, "spec: {%s}", cases[i].spec)));
 		cache_config_objects(cache, a, &objs);
 		config_build(&objs, &(struct config_options){.node = "node1"}, &cfg, &report);
-		if (report->n_errors + report->n_transient != 1 || report->n_skipped != 1)
+		if (findings_count_errors(report) != 1 || report->n_skipped != 1)
 			fail_msg("%s: %zu skipped", cases[i].spec, report->n_skipped);
 		config_report_free(report);
 		config_free(cfg);

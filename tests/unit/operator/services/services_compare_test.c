@@ -395,7 +395,6 @@ static void test_node_update(void **state)
 		UNUSED(obj),
 		UNUSED(network_unavailable),
 		UNUSED(ready),
-		UNUSED(unschedulable),
 		FIELD_TO(struct node, addresses, {(const char *[]){"192.0.2.10"}, 1}),
 		FIELD_TO(struct node, addresses, {0}),
 		UNUSED(has_internal_ip),

@@ -400,7 +400,7 @@ static void test_fragmented_messages(void **state)
 		feed(w, buf + split, split % 2 ? 0 : wr_len(&g) - split);
 		expect(w, "open keepalive");
 		assert_int_equal(w->peer->counters.established, 1);
-		assert_int_equal(w->peer->counters.updates_malformed, 1);
+		assert_int_equal(w->peer->counters.updates_received, 1);
 		assert_int_equal(w->peer->counters.notifications_received, 1);
 		assert_string_equal(w->peer->last_error,
 				    "the peer sent NOTIFICATION Cease/Administrative Reset");

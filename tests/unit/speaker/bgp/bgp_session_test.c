@@ -416,7 +416,7 @@ static void test_malformed_updates(void **state)
 	expect_events(
 		s,
 		"notice: UPDATE: ATOMIC_AGGREGATE is malformed (4 octets) (attribute discarded)\n");
-	assert_int_equal(status(s).counters.updates_malformed, 3);
+	assert_int_equal(status(s).counters.updates_received, 3);
 	receive(s, 0, BGP_UPDATE, "0000 0000 21");
 	expect_sent(s, 0, "3/10 close");
 	connect_out(s);

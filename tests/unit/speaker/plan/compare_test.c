@@ -86,7 +86,6 @@ static void test_node_update(void **state)
 		FIELD_TO(struct node, obj.meta.labels, {&label, 1}),
 		FIELD(struct node, network_unavailable),
 		FIELD(struct node, ready),
-		FIELD_IGNORED(struct node, unschedulable, "a cordoned node keeps announcing"),
 		FIELD_TO(struct node, addresses, {longer_names, 2}),
 		FIELD_IGNORED(struct node, has_internal_ip, "follows from the addresses"),
 		FIELD_IGNORED(struct node, has_external_ip, "follows from the addresses"),

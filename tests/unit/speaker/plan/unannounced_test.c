@@ -187,7 +187,6 @@ static void test_sessions_of_a_peer(void **ctx)
 	} cases[] = {
 		{"\1\2", NULL, 2},
 		{"\1\1", "no BGP session of its nodes can carry the route", 2},
-		{"\1", NULL, 1}, /* from an earlier version */
 		{"", "its nodes have no established BGP session", 0},
 	};
 	struct lab *lab = lab_new();
