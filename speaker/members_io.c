@@ -20,9 +20,8 @@
 struct members_io {
 	struct ev_loop *loop;
 	struct members_io_options o;
-	struct gossip *gossip;    /* NULL if gossip is disabled or waiting for its key */
-	struct health_io *health; /* NULL without gossip */
-	uint16_t gossip_port;
+	struct gossip *gossip;      /* NULL if gossip is disabled or waiting for its key */
+	struct health_io *health;   /* NULL without gossip */
 	struct err heartbeat_error; /* "" unless heartbeats have failed to start */
 	ev_timer keys;
 	struct log_limit drops;
@@ -122,15 +121,9 @@ static bool gossip_config_build(struct members_io *io, struct swim_config *cfg, 
 	if (!ip_parse(o->ml_bind_address, &cfg->addr))
 		return err_set(err, "--ml-bindaddr: \"%s\" is not an IP address",
 			       o->ml_bind_address);
-	if (o->ml_bind_port[0]) {
-		char *end;
-		long port = strtol(o->ml_bind_port, &end, 10);
-
-		if (*end || port < 1 || port > 65535)
-			return err_set(err, "--ml-bindport: \"%s\" is not a port", o->ml_bind_port);
-		cfg->port = (uint16_t)port;
-	}
-	io->gossip_port = cfg->port = cfg->port ? cfg->port : SWIM_PORT_DEFAULT;
+	cfg->port = o->gossip_port;
+	if (!cfg->port)
+		return err_set(err, "--ml-bindport: \"%s\" is not a port", o->ml_bind_port);
 	cfg->keyring = *members_keyring(plan_context(io->o.plan)->members);
 	if (!o->ml_secret_key_path[0])
 		log_warn("no --ml-secret-key-path: gossip is not encrypted", NULL);
@@ -181,11 +174,6 @@ static void on_health_input(void *user)
 	const struct members_io *io = user;
 
 	io->o.on_output(io->o.user);
-}
-
-uint16_t members_io_gossip_port(const struct members_io *io)
-{
-	return io->gossip_port;
 }
 
 const char *members_io_heartbeat_error(const struct members_io *io)

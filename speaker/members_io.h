@@ -32,8 +32,6 @@ bool members_io_new(struct ev_loop *loop, const struct members_io_options *optio
 		    struct members_io **out, struct err *err);
 /* Stops gossip and heartbeats. Call before plan_free(). Accepts and returns NULL. */
 struct members_io *members_io_free(struct members_io *io);
-/* Returns the TCP and UDP port of gossip, or 0 if gossip has not started. */
-uint16_t members_io_gossip_port(const struct members_io *io);
 /* Returns why the heartbeat port is not open (borrowed), or "". */
 const char *members_io_heartbeat_error(const struct members_io *io);
 /* Sends pending gossip and health packets. Call it after any input to the plan. */

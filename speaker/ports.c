@@ -2,11 +2,9 @@
 #include "speaker/ports.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "metallb/sockaddr.h"
-#include "speaker/gossip/swim.h"
 
 static bool is_in_use(const struct ip *ip, uint16_t port, int type)
 {
@@ -36,11 +34,10 @@ static long port_if_in_use(const char *address, long port, int type)
 
 long ports_find_in_use(const struct speaker_options *opt)
 {
-	long gossip = *opt->ml_bind_port ? strtol(opt->ml_bind_port, NULL, 10) : SWIM_PORT_DEFAULT;
-	long port = port_if_in_use(opt->ml_bind_address, gossip, SOCK_DGRAM);
+	long port = port_if_in_use(opt->ml_bind_address, opt->gossip_port, SOCK_DGRAM);
 
 	if (!port)
-		port = port_if_in_use(opt->ml_bind_address, gossip, SOCK_STREAM);
+		port = port_if_in_use(opt->ml_bind_address, opt->gossip_port, SOCK_STREAM);
 	if (!port)
 		port = port_if_in_use("127.0.0.1", opt->health_port, SOCK_STREAM);
 	/* The wildcard address conflicts with a listener on any of the node's IPs. */

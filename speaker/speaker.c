@@ -235,7 +235,7 @@ static void own_pod_read(struct speaker *s)
 /* A firewall between working nodes is likely to allow the gossip port or the kubelet's port. */
 static void down_report_update(struct speaker *s)
 {
-	const uint16_t ports[] = {members_io_gossip_port(s->members), KUBELET_PORT};
+	const uint16_t ports[] = {s->opt->gossip_port, KUBELET_PORT};
 	struct ip ip;
 
 	if (down_reporter_update(s->down_reporter, clock_now(), clock_wall()))

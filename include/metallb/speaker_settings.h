@@ -16,9 +16,19 @@
 #define PORT_BGP              179
 #define PORT_UNPRIVILEGED_MIN 1024 /* Binding a lower port needs NET_BIND_SERVICE. */
 
-/* If gossip uses the default heartbeat port, heartbeats use the alternate port. */
+#define GOSSIP_DEFAULT_PORT      7946
 #define HEARTBEAT_DEFAULT_PORT   7947
 #define HEARTBEAT_ALTERNATE_PORT 7949 /* 7948 is used by flow forwarding */
+
+/*
+ * Returns the port that heartbeats use, given the setting and gossip's port. MetalLB's chart can
+ * move gossip to our default port, and does not know about heartbeats.
+ */
+static inline int speaker_heartbeat_port(int setting, int gossip)
+{
+	return setting == HEARTBEAT_DEFAULT_PORT && gossip == setting ? HEARTBEAT_ALTERNATE_PORT
+								      : setting;
+}
 
 enum setting_type {
 	SETTING_BOOL,

@@ -212,24 +212,17 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 		remove_named(ports, name);
 }
 
-/*
- * Sets the speaker's heartbeat port. If none is configured and gossip uses the default heartbeat
- * port, selects HEARTBEAT_ALTERNATE_PORT. The speaker would do so too, but the pod must declare the
- * port, and the API server rejects a duplicate.
- */
+/* The pod must declare the port that the speaker will use: the API server rejects a duplicate. */
 static void set_heartbeat_port(struct json_object *container_spec, const struct metallb *m,
 			       int64_t gossip)
 {
 	const struct speaker_setting *setting = &speaker_settings[SETTING_HEARTBEAT_PORT];
-	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_HEARTBEAT_PORT]);
-	int64_t port = strtol(*given ? given : setting->default_value, NULL, 10);
+	_cleanup_free_ char *text = speaker_setting_text(m->settings[SETTING_HEARTBEAT_PORT]);
+	int given = (int)strtol(*text ? text : setting->default_value, NULL, 10);
+	int port = speaker_heartbeat_port(given, (int)gossip);
 
-	if (!*given && port != gossip)
-		return;
-	if (!*given) {
-		port = HEARTBEAT_ALTERNATE_PORT;
+	if (port != given)
 		add_port_arg(kube_json_get(container_spec, "args"), setting->flag, port);
-	}
 	set_port(kube_json_get(container_spec, "ports"), "heartbeat", port);
 }
 

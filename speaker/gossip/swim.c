@@ -17,7 +17,7 @@
 struct swim_config swim_config_lan(void)
 {
 	return (struct swim_config){
-		.port = SWIM_PORT_DEFAULT,
+		.port = GOSSIP_DEFAULT_PORT,
 		.tcp_timeout = 10 * USEC_PER_SEC,
 		.probe_interval = USEC_PER_SEC,
 		.probe_timeout = 500 * USEC_PER_MSEC,

@@ -19,6 +19,7 @@
 #include "metallb/buf.h"
 #include "metallb/clock.h"
 #include "metallb/ip.h"
+#include "metallb/speaker_settings.h"
 #include "speaker/gossip/framing.h"
 #include "speaker/gossip/message.h"
 #include "speaker/gossip/seal.h"
@@ -27,7 +28,6 @@
 #define SWIM_META_MAX     512   /* bytes of a member's metadata */
 #define SWIM_MEMBERS_MAX  20000 /* tracked members, including dead ones */
 #define SWIM_RELAYS_MAX   1024  /* concurrent indirect pings on behalf of other members */
-#define SWIM_PORT_DEFAULT 7946
 #define SWIM_PING_TIMEOUT (500 * USEC_PER_MSEC) /* TCP timeout of swim_ping() */
 /* Push/pulls are rejected while this many replies are being written. */
 #define SWIM_STREAMS_MAX 128

@@ -30,6 +30,7 @@ struct speaker_options {
 	const char *metrics_cert_dir, *tls_min_version, *tls_cipher_suites, *tls_curves;
 	const char *pprof_address;
 	const char *ml_bind_address, *ml_bind_port, *ml_labels, *ml_secret_key_path;
+	uint16_t gossip_port; /* 0 if `ml_bind_port` is invalid, which matters only with gossip */
 	bool ml_wan_config;
 	bool ignore_exclude_lb, mark_pods_not_ready;
 	const char *bgp_type_text, *bgp_debounce, *frrk8s_namespace;

@@ -211,7 +211,7 @@ static void run_input(const uint8_t *data, size_t len, const struct gsp_keyring 
 
 	strcpy(run.cfg.name, "self");
 	run.cfg.addr = (struct ip){IP_V4, {10, 0, 0, 1}};
-	run.cfg.port = SWIM_PORT_DEFAULT;
+	run.cfg.port = GOSSIP_DEFAULT_PORT;
 	run.cfg.keyring = *keys;
 	run.swim = swim_new(&run.cfg, &run.random, run.now);
 	for (int i = 0; i < STEPS_MAX && len >= 2; i++) {

@@ -78,7 +78,7 @@ static void datagram_arrives(struct sim *s, struct event *e)
 		health_recv(plan_context(p->plan)->health, e->data.data, e->data.len,
 			    &(struct health_source){from}, s->now);
 	else
-		swim_recv_packet(p->swim, s->now, &from, SWIM_PORT_DEFAULT, e->data.data,
+		swim_recv_packet(p->swim, s->now, &from, GOSSIP_DEFAULT_PORT, e->data.data,
 				 e->data.len);
 }
 
@@ -698,7 +698,7 @@ static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 	gossip.compression = false; /* only to save CPU time */
 	gossip.keyring = *members_keyring(m);
 	p->swim = swim_new(&gossip, &s->random, s->now);
-	members_start(m, p->swim, &gossip.addr, SWIM_PORT_DEFAULT, s->now);
+	members_start(m, p->swim, &gossip.addr, GOSSIP_DEFAULT_PORT, s->now);
 	if (opt->heartbeat_port)
 		members_enable_heartbeats(m, s->now);
 }

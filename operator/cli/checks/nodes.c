@@ -254,7 +254,7 @@ static void report_blocked(struct checker *ck, const struct reported_health *rh,
 	_cleanup_free_ char *pair =
 		xasprintf("%s and %s", first ? rh->name : peer, first ? peer : rh->name);
 	_cleanup_free_ char *fix =
-		xasprintf("allow TCP and UDP port %s and UDP port %s between the nodes, and check "
+		xasprintf("allow TCP and UDP port %d and UDP port %d between the nodes, and check "
 			  "the cluster network and the speakers' logs",
 			  ck->cluster->settings.gossip_port, ck->cluster->settings.heartbeat_port);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/model/settings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "operator/cli/model/workloads.h"
@@ -28,6 +29,11 @@ static bool is_set(json_object *field, json_object *workload, const char *flag)
 static const char *or_else(const char *value, const char *fallback)
 {
 	return value && *value ? value : fallback;
+}
+
+static int port_of(const char *text, int fallback)
+{
+	return *text ? (int)strtol(text, NULL, 10) : fallback;
 }
 
 static bool has_canary(const struct facts *f)
@@ -66,6 +72,7 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 	const char *backend = running ? workload_env(running, "METALLB_BGP_TYPE")
 				      : or_else(kube_json_str(spec, "bgpBackend"),
 						workload_env(controller, "METALLB_BGP_TYPE"));
+	const struct speaker_setting *heartbeat = &speaker_settings[SETTING_HEARTBEAT_PORT];
 	struct cluster_settings s = {
 		.lb_class = or_else(opt ? opt->lb_class : NULL,
 				    or_else(kube_json_str(spec, "loadBalancerClass"), class)),
@@ -78,14 +85,18 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 					      "mark-pods-not-ready"),
 		.node_checks = resource ? json_flag(kube_json_get(spec, "nodeChecks"), "enabled")
 					: has_canary(f),
-		.gossip_port = or_else(workload_env(ours, "METALLB_ML_BIND_PORT"), "7946"),
-		.heartbeat_port = or_else(workload_arg(ours, "heartbeat-port"),
-					  speaker_settings[SETTING_HEARTBEAT_PORT].default_value),
+		.gossip_port =
+			port_of(workload_env(ours, "METALLB_ML_BIND_PORT"), GOSSIP_DEFAULT_PORT),
 		.withdraw = *render_annotation(ours, ANNOTATION_WITHDRAW) != '\0',
 		.allocation_only = workload_is_allocation_only(controller) &&
 				   f->results[FACT_DAEMONSETS].value && !speaker,
 	};
 
+	s.heartbeat_port =
+		speaker_heartbeat_port(port_of(or_else(workload_arg(ours, heartbeat->flag),
+						       workload_env(ours, heartbeat->env)),
+					       HEARTBEAT_DEFAULT_PORT),
+				       s.gossip_port);
 	s.lb_class_is_known = *s.lb_class || !(f->results[FACT_DEPLOYMENTS].error ||
 					       f->results[FACT_METALLBS].error);
 	if (!config_parse_backend(or_else(opt ? opt->backend : NULL, backend), &s.backend))

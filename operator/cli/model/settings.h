@@ -19,8 +19,8 @@ struct cluster_settings {
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
 	bool mark_pods_not_ready, node_checks;
-	const char *gossip_port, *heartbeat_port; /* of the running speakers */
-	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
+	int gossip_port, heartbeat_port; /* of the running speakers */
+	bool withdraw;                   /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
 	/* The operator has ANNOTATION_ALLOCATION_ONLY, and there is no speaker DaemonSet. */
 	bool allocation_only;
 	/* MetalLB is installed, and some or all of its speaker pods run our image. */

@@ -117,6 +117,8 @@ static void test_ports(void **state)
 		{7946, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7947"},
 		{7947, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7949"},
 		{7947, 9120, "{}", SPEAKER ".args[5]", "--heartbeat-port=7949"},
+		{7947, 9120, "{'speakerConfig':{'heartbeatPort':7947}}",
+		 SPEAKER ".ports[heartbeat].containerPort", "7949"},
 		{7947, 9120, "{'speakerConfig':{'heartbeatPort':8000}}",
 		 SPEAKER ".ports[heartbeat].containerPort", "8000"},
 		{7946, 9120, "{'speakerConfig':{'heartbeatPort':0}}", SPEAKER ".ports[heartbeat]",
