@@ -6,6 +6,8 @@
 #ifndef METALLB_KEYS_H
 #define METALLB_KEYS_H
 
+#include <stdbool.h>
+
 /* On the speaker DaemonSet: any nonempty value makes the speakers withdraw all announcements. */
 #define ANNOTATION_WITHDRAW "metallb.io/withdraw"
 /* On the speaker DaemonSet: "true" if the data plane is enabled. */
@@ -23,6 +25,13 @@
 
 /* The pod templates of our operator and chart set this variable, and MetalLB's do not. */
 #define ENV_PASSWORDS_SECRET "METALLB_PASSWORDS_SECRET"
+
+/* Tells whose speaker pod this is, whichever image it runs, by that variable's value or NULL. */
+static inline bool pod_template_is_metallbs(const char *passwords_secret)
+{
+	return !passwords_secret || !*passwords_secret;
+}
+
 /* The release's manifest for running our speaker in MetalLB's DaemonSet. */
 #define SPEAKER_ONLY_MANIFEST "metallb-c-speaker-only.yaml"
 

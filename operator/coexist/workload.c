@@ -46,7 +46,7 @@ static enum workload_kind classify_image(const char *image)
 	return WORKLOAD_UNRELATED;
 }
 
-static bool has_env(json_object *container, const char *name)
+static json_object *find_env(json_object *container, const char *name)
 {
 	return json_find(kube_json_get(container, "env"), "name", name);
 }
@@ -71,11 +71,14 @@ static bool is_our_program(const char *name)
 
 static enum workload_kind classify_container(json_object *container)
 {
-	if (strcmp(program(container), "speaker") == 0 && has_env(container, ENV_PASSWORDS_SECRET))
+	const char *secret = kube_json_str(find_env(container, ENV_PASSWORDS_SECRET), "value");
+
+	if (strcmp(program(container), "speaker") == 0 && !pod_template_is_metallbs(secret))
 		return WORKLOAD_OUR_SPEAKER;
-	if (has_env(container, "METALLB_NODE_NAME"))
+	if (find_env(container, "METALLB_NODE_NAME"))
 		return WORKLOAD_METALLB_SPEAKER;
-	if (has_env(container, "METALLB_ML_SECRET_NAME") || has_env(container, "METALLB_POD_NAME"))
+	if (find_env(container, "METALLB_ML_SECRET_NAME") ||
+	    find_env(container, "METALLB_POD_NAME"))
 		return strcmp(program(container), "operator") == 0 ? WORKLOAD_OUR_OPERATOR
 								   : WORKLOAD_METALLB_CONTROLLER;
 	/* The webhook server, the canary and the control plane VIP set none of those variables. */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "metallb/config_state.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/plan_impl.h"
 #include "speaker/plan/services.h"
@@ -160,7 +161,8 @@ static bool stops_rollout(struct plan *p)
  */
 static bool lacks_speaker_only_role(const struct plan *p)
 {
-	return p->pods_forbidden_since != USEC_NEVER && !p->ctx.opt->passwords_secret[0];
+	return p->pods_forbidden_since != USEC_NEVER &&
+	       pod_template_is_metallbs(p->ctx.opt->passwords_secret);
 }
 
 /*

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "metallb/config_state.h"
+#include "metallb/keys.h"
 #include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
@@ -526,7 +527,7 @@ static bool new_vips_yield(const struct service_vip *v)
 	for (size_t i = 0; i < v->l2->n_advs; i++)
 		if (v->l2->advs[i]->warn_on_conflict)
 			return false;
-	return v->ctx->opt->passwords_secret[0] != '\0';
+	return !pod_template_is_metallbs(v->ctx->opt->passwords_secret);
 }
 
 static struct vip_input input_of(struct election_context *c, const struct vip_request *request)

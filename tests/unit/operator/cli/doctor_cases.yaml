@@ -23,7 +23,7 @@ base:
         spec:
           template:
             spec:
-              containers: [{image: metallb-c:latest, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]
+              containers: [{image: metallb-c:latest, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]
         status: {desiredNumberScheduled: 1, numberReady: 1}
   pods: {items: []}
   lease:
@@ -85,7 +85,7 @@ cases:
                     - image: metallb-c:latest
                       command: [/speaker]
                       args: [--default-bypass=true]
-                      env: [{name: METALLB_PASSWORDS_SECRET}]
+                      env: [{name: METALLB_PASSWORDS_SECRET, value: p}]
                       securityContext: {capabilities: {add: [NET_RAW, NET_ADMIN]}}
     findings: []
   - id: default-bypass-works-with-an-embedded-kube-proxy
@@ -149,7 +149,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: &ours [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: &ours [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 2, numberReady: 2}
           - metadata: {name: canary, namespace: ns}
             spec: {template: {metadata: {labels: {component: canary}}}}
@@ -250,7 +250,7 @@ cases:
       daemonsets:
         items:
           - <<: *speaker
-            spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=true], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=true], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
     findings: [note pauses]
     fix: *raise-timeout
   - id: long-pause
@@ -290,7 +290,7 @@ cases:
               template:
                 spec:
                   containers:
-                    - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_PASSWORDS_SECRET}]}
+                    - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}
             status: {desiredNumberScheduled: 3, numberReady: 3}
     findings: []
   - id: mark-pods-not-ready-with-replicas-on-one-node
@@ -340,18 +340,18 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 3, numberReady: 2}
       pods:
         items:
           - metadata: {name: speaker-x}
-            spec: {nodeName: n3, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
+            spec: {nodeName: n3, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}
             status:
               phase: Pending
               conditions: [{type: Ready, status: "False"}]
               containerStatuses: [{state: {waiting: {reason: ErrImagePull, message: no such image}}}]
           - metadata: {name: speaker-y}
-            spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
+            spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}
             status: {conditions: [{type: Ready, status: "True"}]}
     findings:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
@@ -361,14 +361,14 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 0}
       pods:
         items:
           - metadata: {name: speaker-x}
             spec:
               affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{values: [n3]}]}]}}}
-              containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]
+              containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]
             status:
               phase: Pending
               conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient cpu}]
@@ -380,7 +380,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
     findings: ["bad workloads: the speaker is not scheduled on any node"]
   - id: no-node-selected-after-an-earlier-rejection
@@ -534,7 +534,7 @@ cases:
               template:
                 spec:
                   containers:
-                    - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_PASSWORDS_SECRET}]}
+                    - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}
             status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
       metallbs: {items: []}
     findings: []
@@ -710,7 +710,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: metallb-speaker, namespace: metallb-system}
             spec: {template: {spec: {containers: [{image: "docker.io/bitnami/metallb-speaker@sha256:00"}]}}}
@@ -1085,7 +1085,7 @@ cases:
             spec:
               template:
                 spec:
-                  containers: [{command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]
+                  containers: [{command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]
     findings: []
   - id: metallb-under-another-name
     facts:
@@ -1298,7 +1298,7 @@ cases:
       daemonsets:
         items:
           - metadata: {name: speaker, namespace: ns}
-            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: svclb-web, namespace: kube-system}
             spec: {template: {spec: {containers: [{image: "rancher/klipper-lb:v0.4.9"}]}}}
@@ -1376,7 +1376,7 @@ cases:
       pods:
         items:
           - metadata: {name: speaker-1}
-            spec: {nodeName: n1, containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
+            spec: {nodeName: n1, containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}
             status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
       configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: {result: Passing}, subnets: [192.0.2.0/24]}}}]}
     findings: ["warning node-addresses: 198.51.100.0/28 of layer 2 pool p is in no node's subnet"]

@@ -778,7 +778,7 @@ static void test_unreported_session_is_not_up(void **state)
 #define SPEAKER_POD                                                                                \
 	"{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"        \
 	"i',"                                                                                      \
-	"'command':['/speaker'],'env':[{'name':'METALLB_PASSWORDS_SECRET'}]}]},"                   \
+	"'command':['/speaker'],'env':[{'name':'METALLB_PASSWORDS_SECRET','value':'p'}]}]},"       \
 	"'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
 #define READY_SLICE                                                                                \
 	"{'metadata':{'name':'web-#-x','namespace':'a','labels':{"                                 \
@@ -895,7 +895,7 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 #define SPEAKERS(args)                                                                             \
 	"{'metadata':{'name':'s','namespace':'ns'},'spec':{'template':{'spec':{'containers':[{"    \
 	"'command':['/speaker'],'args':[" args                                                     \
-	"],'env':[{'name':'METALLB_PASSWORDS_SECRET'}]}]}}}}"
+	"],'env':[{'name':'METALLB_PASSWORDS_SECRET','value':'p'}]}]}}}}"
 
 /* Rebalancing considers the same candidates as the speakers. */
 static void test_rebalance(void **state)

@@ -14,13 +14,13 @@ base:
     items:
       - &speakers
         metadata: {name: speaker, namespace: ns, annotations: {metallb.io/version: 0.1.0}}
-        spec: {template: &speaker {spec: {containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+        spec: {template: &speaker {spec: {containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
         status: {desiredNumberScheduled: 2, numberReady: 2}
   pods:
     items:
       - &speaker1
         metadata: {name: speaker-1}
-        spec: {nodeName: n1, containers: &speaker-containers [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}]}]}
+        spec: {nodeName: n1, containers: &speaker-containers [{image: metallb-c, command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}
         status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
       - &speaker2
         metadata: {name: speaker-2}
@@ -655,7 +655,7 @@ cases:
       daemonsets:
         items:
           - <<: *speakers
-            spec: {template: {spec: {containers: [{command: [/speaker], args: [--mark-pods-not-ready], env: [{name: METALLB_PASSWORDS_SECRET}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--mark-pods-not-ready], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
       pods:
         items: [*speaker1, *speaker2, {metadata: {name: controller-2}, spec: {nodeName: n1, containers: *operator}, status: {phase: Running}}]
     names: ["node n1 is Down: no reply (detected 20s ago)"]
@@ -2008,7 +2008,7 @@ cases:
               template:
                 spec:
                   containers:
-                    - {command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET}], securityContext: {capabilities: {add: [NET_ADMIN]}}}
+                    - {command: [/speaker], env: [{name: METALLB_PASSWORDS_SECRET, value: p}], securityContext: {capabilities: {add: [NET_ADMIN]}}}
             status: {desiredNumberScheduled: 2, numberReady: 0}
       events: {items: []}
       admission: {kind: Pod, message: not here, admittedWithout: true}
@@ -2078,7 +2078,7 @@ cases:
       daemonsets: &with-frr-k8s
         items:
           - <<: *speakers
-            spec: {template: {spec: {containers: [{command: [/speaker], env: &frr-k8s-env [{name: METALLB_PASSWORDS_SECRET}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+            spec: {template: {spec: {containers: [{command: [/speaker], env: &frr-k8s-env [{name: METALLB_PASSWORDS_SECRET, value: p}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
       configurationstates:
         items:
           - &unwritten1

@@ -29,7 +29,7 @@ static void test_workload_classification(void **state)
 		{"{image: x, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
 		 WORKLOAD_OUR_OPERATOR},
 		{"{image: 'r:5/a/metallb-c:1', command: [/speaker], env: [{name: "
-		 "METALLB_PASSWORDS_SECRET}]}",
+		 "METALLB_PASSWORDS_SECRET, value: p}]}",
 		 WORKLOAD_OUR_SPEAKER},
 		/* Our image in MetalLB's DaemonSet; the MetalLB Operator adds a command. */
 		{"{image: metallb-c, env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
@@ -37,7 +37,7 @@ static void test_workload_classification(void **state)
 		 WORKLOAD_METALLB_SPEAKER},
 		/* Our workloads, from a mirror with one repository for everything. */
 		{"{image: metallb/speaker, command: [/speaker], env: [{name: "
-		 "METALLB_PASSWORDS_SECRET}]}",
+		 "METALLB_PASSWORDS_SECRET, value: p}]}",
 		 WORKLOAD_OUR_SPEAKER},
 		{"{image: metallb/speaker, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
 		 WORKLOAD_OUR_OPERATOR},
@@ -67,7 +67,7 @@ static void test_workload_classification(void **state)
 		{"{command: [], env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
 		{"{command: [sh, /speaker], env: [{name: METALLB_NODE_NAME}]}",
 		 WORKLOAD_METALLB_SPEAKER},
-		{"{command: [speaker, x], env: [{name: METALLB_PASSWORDS_SECRET}]}",
+		{"{command: [speaker, x], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}",
 		 WORKLOAD_OUR_SPEAKER},
 		{"{image: metallb/speaker, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}",
 		 WORKLOAD_METALLB_SPEAKER},
