@@ -185,9 +185,10 @@ struct announce_l2_ip {
 	bool proxied;
 	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
 	/*
-	 * The advertisements that apply to the VIP and the ranked candidate nodes. Copies of the
-	 * decision do not keep these two lists.
+	 * The Service's namespace, the advertisements that apply to the VIP and the ranked
+	 * candidate nodes. Copies of the decision do not keep these.
 	 */
+	const char *tenant;
 	const struct config_l2adv *const *advs;
 	size_t n_advs;
 	const struct announce_candidate *candidates;
@@ -303,9 +304,10 @@ void announce_decide_elected(const struct announce_view *view, const struct anno
 
 /*
  * Merges `other`, another Service's decision for the same shared VIP, into `ip`. A shared VIP has
- * one owner, which is elected for the first Service that uses it. Adds the other Service's
- * advertisements and, if `narrow` is set, drops the candidate nodes that cannot serve the other
- * Service. If no candidate would remain, keeps all candidates and returns false.
+ * one owner, which is elected for the first Service that has candidates. Adds the other Service's
+ * advertisements. If `narrow` is set and both Services are in the same namespace, drops the
+ * candidate nodes that cannot serve the other Service; so one tenant cannot move another's VIP. If
+ * no candidate would remain, keeps all candidates and returns false.
  */
 bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *other, bool narrow,
 		       const char *self, struct arena *a);

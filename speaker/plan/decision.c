@@ -28,6 +28,7 @@ static void l2_copy(struct announce_l2 *to, const struct announce_l2 *from, stru
 		ips[i].interfaces = strs_copy(a, &from->ips[i].interfaces);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		ips[i].best = arena_strdup(a, ips[i].best);
+		ips[i].tenant = NULL;
 		ips[i].candidates = NULL;
 		ips[i].advs = NULL;
 		ips[i].n_advs = 0;

@@ -510,10 +510,7 @@ static void request_add(struct services *s, const char *key, const struct servic
 			MIN(request->first_announcement, state->first_announcement);
 }
 
-/*
- * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
- * primary Service (the first that was assigned the VIP) can make the VIP move.
- */
+/* Adds a Service to the election of a shared VIP. */
 static void sharer_add(struct services *s, const char *key, struct service_vip *v,
 		       struct vip_request *request, usec_t now)
 {
@@ -540,9 +537,8 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		v->in = in;
 		v->counts = d.counts;
 	}
-	bool narrow = !s->ctx->hash_election &&
-		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
-	bool split = !announce_l2_share(v->l2, other, narrow, s->ctx->opt->node_name, v->arena);
+	bool split = !announce_l2_share(v->l2, other, !s->ctx->hash_election,
+					s->ctx->opt->node_name, v->arena);
 
 	if (split && !state->split && v->l2->reason == ANNOUNCE_YES)
 		warn(s, key, "SharedIPNoCommonNode",

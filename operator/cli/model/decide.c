@@ -114,24 +114,21 @@ const struct shared_owner *cluster_shared_owner(struct cluster *cl, const char *
 	if (out || sharers.n < 2)
 		return out;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	const char *tenant = "";
 	struct announce_l2_ip shared = {0};
 
 	out = table_ensure(&cl->shared_owners, ip, sizeof(*out));
 	out->has_common_node = true;
 	for (size_t i = 0; i < sharers.n; i++) {
 		const struct cluster_service *service = sharers.items[i];
-		const char *ns = service->svc->obj.meta.namespace;
 		struct announce_election election;
 		struct announce_decision d;
 
 		cluster_elect(cl, service, shared.n_candidates == 0, a, &election);
 		announce_decide_elected(cl->view, &election, a, &d);
-		tenant = shared.n_candidates > 0 ? tenant : ns;
 		for (size_t j = 0; j < d.l2.n_ips; j++)
 			if (strcmp(service->svc->ingress.items[j], ip) == 0)
-				out->has_common_node &= announce_l2_share(
-					&shared, &d.l2.ips[j], strcmp(ns, tenant) == 0, "", a);
+				out->has_common_node &=
+					announce_l2_share(&shared, &d.l2.ips[j], true, "", a);
 	}
 	out->winner = shared.winner;
 	return out;
