@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "metallb/causes.h"
 #include "metallb/config_errors.h"
 #include "metallb/strs.h"
 #include "metallb/xalloc.h"
@@ -81,18 +82,18 @@ static const char *obstacle_find(const struct sessions *s, const struct config_p
 				 const struct ip *ip)
 {
 	const struct bgp_peer *session = s->router ? bgp_router_find(s->router, peer->name) : NULL;
+	struct cause_session state = {peer, session ? NULL : s->frrk8s_problem};
 	struct bgp_peer_status st;
+	const char *why;
 
-	if (!config_peer_has_family(peer, ip))
-		return "the session carries only the address family of spec.peerAddress";
-	if (!session)
-		return s->frrk8s_problem;
-	bgp_peer_get_status(session, &st);
-	if (!table_find(&s->established, peer->name))
-		return *st.last_error ? st.last_error : "not connected yet";
-	const char *error = ip->family == IP_V6 ? st.ipv6_error : st.ipv4_error;
-
-	return *error ? error : NULL;
+	if (session)
+		bgp_peer_get_status(session, &st);
+	if (session && table_find(&s->established, peer->name))
+		state = (struct cause_session){peer, NULL, st.ipv4_error, st.ipv6_error};
+	else if (session)
+		state.error = *st.last_error ? st.last_error : "not connected yet";
+	cause_of_unsent(&state, ip, &why);
+	return why;
 }
 
 static bool is_carried(const struct sessions *s, const struct announce_route *route)

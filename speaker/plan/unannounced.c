@@ -4,49 +4,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "metallb/causes.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/vips.h"
-
-/*
- * Why a node does not announce a VIP, ordered by how close the node comes to announcing it. The
- * Event names the cause of the closest node.
- */
-enum cause {
-	CAUSE_NOT_SELECTED,
-	CAUSE_NO_LOCAL_ENDPOINT,
-	CAUSE_NO_SPEAKER,
-	CAUSE_EXCLUDED,
-	CAUSE_NO_NETWORK,
-	CAUSE_NODE_IP,
-	CAUSE_GATEWAY,
-	CAUSE_CONFLICTING,
-	CAUSE_NO_PEER,
-	CAUSE_OTHER_PEERS,
-	CAUSE_NO_SESSION,
-	CAUSE_FAMILY,
-	CAUSE_NONE, /* The node announces the VIP, or may do so. */
-};
-
-static const char *const cause_texts[CAUSE_NONE] = {
-	[CAUSE_NOT_SELECTED] =
-		"no advertisement selects both the Service and a node with a speaker",
-	[CAUSE_NO_LOCAL_ENDPOINT] =
-		"externalTrafficPolicy is Local, and no eligible node has a ready pod",
-	[CAUSE_NO_SPEAKER] = "its nodes are unreachable or have no ready speaker",
-	[CAUSE_EXCLUDED] = ("its nodes have the label " ANNOUNCE_EXCLUDE_LABEL),
-	[CAUSE_NO_NETWORK] = "its nodes have the NetworkUnavailable condition",
-	[CAUSE_NODE_IP] = "it is the IP of a node that cannot announce it",
-	[CAUSE_GATEWAY] = "it is the nodes' default gateway",
-	[CAUSE_CONFLICTING] = "its BGPAdvertisements give one prefix different localPref values",
-	[CAUSE_NO_PEER] = "only BGPAdvertisements select it, and there is no valid BGPPeer whose "
-			  "nodeSelectors match a node",
-	[CAUSE_OTHER_PEERS] =
-		"spec.peers of its BGPAdvertisements names no valid BGPPeer that selects a node",
-	[CAUSE_NO_SESSION] = "its nodes have no established BGP session for its BGPAdvertisements",
-	[CAUSE_FAMILY] = "no BGP session of its nodes can carry the route",
-};
 
 /* ---- choosing the reporter ---- */
 
@@ -259,7 +221,7 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 	if (elected && !fault)
 		return NULL;
 	if (!pool)
-		return "no valid IPAddressPool contains it";
+		return cause_texts[CAUSE_NO_POOL];
 	if (pool->n_l2advs + pool->n_bgpadvs == 0)
 		return arena_printf(u->arena,
 				    "no valid L2Advertisement or BGPAdvertisement selects pool %s",
@@ -278,12 +240,10 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 	const char *node = closest <= CAUSE_NO_SPEAKER ? node_without_speaker(u, i) : NULL;
 
 	if (node)
-		return arena_printf(
-			u->arena,
-			"externalTrafficPolicy is Local, and node %s has a ready pod but "
-			"no running speaker; check the speakers' pods, node selector and "
-			"tolerations",
-			node);
+		return arena_printf(u->arena,
+				    CAUSE_POD_WITHOUT_SPEAKER
+				    "; check the speakers' pods, node selector and tolerations",
+				    node);
 	if (l2 > bgp || bgp < CAUSE_NO_SESSION)
 		return cause_texts[closest];
 	return arena_printf(u->arena, "%s%s", cause_texts[bgp],

@@ -3,6 +3,7 @@
  * Determines which routes reach a router. A ServiceBGPStatus lists the peers that the
  * advertisements select; the session must also be established and carry the address family. No I/O.
  */
+#include "metallb/causes.h"
 #include "operator/cli/model/cluster.h"
 
 struct blocker {
@@ -16,28 +17,30 @@ static struct blocker find_blocker(const struct cluster *cl, const char *peer, c
 {
 	const struct cluster_session *s = cluster_session(cl, peer, node);
 	const struct config_peer *config = config_find_peer(cl->config, peer);
-	const char *error = "";
+	/* With frr-k8s, a speaker reports a failed write for each peer. */
+	bool unwritten = s->rejection && cl->settings.backend == BACKEND_FRR_K8S;
+	struct cause_session state = {.error = s->state == SESSION_DOWN ? s->error : NULL};
 	struct config_peer resolved;
+	struct blocker b = {0};
 
 	if (s->state == SESSION_UP)
-		error = ip->family == IP_V6 ? s->status->ipv6_error : s->status->ipv4_error;
-	if (config && cluster_resolve_peer(cl, config, node, &resolved, NULL) &&
-	    !config_peer_has_family(&resolved, ip))
-		return (struct blocker){
-			"the session carries only the address family of spec.peerAddress",
-			"set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "
-			"the other family",
-			true};
-	if (*error)
-		return (struct blocker){
-			error,
-			"enable the address family on the router and on the nodes' interfaces"};
-	/* With frr-k8s, a speaker reports a failed write for each peer. */
-	if (s->rejection && cl->settings.backend == BACKEND_FRR_K8S)
-		return (struct blocker){
-			s->rejection,
-			"correct that error; until then, frr-k8s has only its earlier routes"};
-	return (struct blocker){s->state == SESSION_DOWN ? s->error : NULL, NULL};
+		state = (struct cause_session){NULL, NULL, s->status->ipv4_error,
+					       s->status->ipv6_error};
+	if (unwritten)
+		state.error = s->rejection;
+	if (config && cluster_resolve_peer(cl, config, node, &resolved, NULL))
+		state.peer = &resolved;
+	enum route_blocker kind = cause_of_unsent(&state, ip, &b.why);
+
+	b.lacks_peer = kind == BLOCKER_PEER_FAMILY;
+	if (b.lacks_peer)
+		b.fix = "set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "
+			"the other family";
+	else if (kind == BLOCKER_FAMILY)
+		b.fix = "enable the address family on the router and on the nodes' interfaces";
+	else if (unwritten)
+		b.fix = "correct that error; until then, frr-k8s has only its earlier routes";
+	return b;
 }
 
 const char *cluster_route_blocker(const struct cluster *cl, const char *peer, const char *node,

@@ -3,49 +3,34 @@
  * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */
 
-#include "metallb/clock.h"
+#include "metallb/causes.h"
 #include "metallb/config_state.h"
-#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
-/*
- * Reasons why a node does not announce a VIP, ordered by how close the node came to announcing. The
- * first reason that applies to any node is reported.
- */
-static const struct reason {
-	enum announce_reason reason;
-	const char *why, *fix;
+static const struct remedy {
+	const char *fix;
 	unsigned invalid; /* the kinds of invalid objects that can be the cause */
-} reasons[] = {
-	{ANNOUNCE_WITHDRAWN, "the speaker DaemonSet has the annotation " ANNOTATION_WITHDRAW,
-	 "remove the annotation, unless the speakers are being uninstalled"},
-	{ANNOUNCE_OTHER_NODE_IP, "its address is the IP of a node that cannot announce it",
-	 "request another address, and remove the node IPs from the pool or add them to "
-	 "spec.avoidAddresses"},
-	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL, ""},
-	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
-	 "check the network plugin"},
-	{ANNOUNCE_IP_NOT_ALLOWED, "no valid IPAddressPool contains its address",
-	 "add the address to an IPAddressPool, or recreate the Service", INVALID_POOL},
-	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
-	 "give them the same spec.localPref"},
-	{ANNOUNCE_NO_LOCAL_ENDPOINTS,
-	 "externalTrafficPolicy is Local, and no eligible node has a ready pod",
-	 "run a pod on such a node, check the selectors of the advertisements, or set "
-	 "externalTrafficPolicy: Cluster",
-	 INVALID_ADV},
-	{ANNOUNCE_NO_ADVERTISEMENT,
-	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", INVALID_ADV},
-	{ANNOUNCE_NOT_OWNER,
-	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", INVALID_ADV},
+} remedies[CAUSE_NONE] = {
+	[CAUSE_NOT_SELECTED] =
+		{"check nodeSelectors and serviceSelectors of the advertisements of its pool",
+		 INVALID_ADV},
+	[CAUSE_NO_LOCAL_ENDPOINT] = {"run a pod on such a node, check the selectors of the "
+				     "advertisements, or set externalTrafficPolicy: Cluster",
+				     INVALID_ADV},
+	[CAUSE_EXCLUDED] = {""},
+	[CAUSE_NO_NETWORK] = {"check the network plugin"},
+	[CAUSE_NODE_IP] = {"request another address, and remove the node IPs from the pool or add "
+			   "them to spec.avoidAddresses"},
+	[CAUSE_CONFLICTING] = {"give them the same spec.localPref"},
+	[CAUSE_NO_POOL] = {"add the address to an IPAddressPool, or recreate the Service",
+			   INVALID_POOL},
+	[CAUSE_WITHDRAWN] = {"remove the annotation, unless the speakers are being uninstalled"},
 };
 
 struct evaluation {
 	struct strs vips; /* the Service's IPs that are evaluated */
-	size_t rank;      /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
+	enum cause cause; /* that of `node`; CAUSE_NONE until one is found */
 	const char *node, *pool;
 	const char *gateway; /* an IP of the Service that is a node's default gateway */
 	bool l2, bgp;        /* some node should announce with this protocol */
@@ -55,12 +40,12 @@ struct evaluation {
 
 static void record_reason(struct evaluation *eval, enum announce_reason reason, const char *node)
 {
-	for (size_t i = 0; i < eval->rank && i < ARRAY_SIZE(reasons); i++) {
-		if (reasons[i].reason != reason)
-			continue;
-		eval->rank = i;
-		eval->node = node;
-	}
+	enum cause cause = cause_of_reason(reason);
+
+	if (cause == CAUSE_NONE || (eval->cause != CAUSE_NONE && cause <= eval->cause))
+		return;
+	eval->cause = cause;
+	eval->node = node;
 }
 
 static bool has_peer(const struct cluster *cl, const struct announce_bgp *bgp, const char *node)
@@ -148,15 +133,15 @@ static void explain_unselected(const struct cluster *cl, const char *pool, struc
 static void explain_reason(const struct cluster *cl, const struct evaluation *eval, struct buf *why,
 			   struct fix *fix)
 {
-	const struct reason *r = &reasons[eval->rank];
+	const struct remedy *r = &remedies[eval->cause];
 	const char *flags = cl->f->kubectl_flags, *node = eval->node;
 
-	buf_add_str(why, r->why);
+	buf_add_str(why, cause_texts[eval->cause]);
 	cluster_explain_invalid(cl, r->invalid, eval->pool, why, fix);
 	buf_add_str(&fix->text, r->fix);
-	if (r->reason == ANNOUNCE_NETWORK_UNAVAILABLE)
+	if (eval->cause == CAUSE_NO_NETWORK)
 		fix_suggest(fix, flags, "kubectl describe node %s", node);
-	if (r->reason != ANNOUNCE_NODE_EXCLUDED)
+	if (eval->cause != CAUSE_EXCLUDED)
 		return;
 	fix_suggest(fix, flags, "kubectl label node %s " ANNOUNCE_EXCLUDE_LABEL "-", node);
 	/* Some distributions, such as Talos, restore the label. */
@@ -194,9 +179,8 @@ static void explain_gateway(const char *vip, struct buf *why, struct fix *fix)
 static struct evaluation evaluate_vip(struct cluster *cl, const struct cluster_service *service,
 				      const struct announce_election *election, size_t i)
 {
-	struct evaluation eval = {.vips = {&service->svc->ingress.items[i], 1},
-				  .rank = ARRAY_SIZE(reasons),
-				  .pool = ""};
+	struct evaluation eval = {
+		.vips = {&service->svc->ingress.items[i], 1}, .cause = CAUSE_NONE, .pool = ""};
 
 	for (size_t k = 0; k < service->n_announcements && !eval.bgp; k++) {
 		const struct announcement *a = &service->announcements[k];
@@ -224,7 +208,7 @@ static bool explain_partial(const struct cluster *cl, const struct evaluation *e
 		explain_unselected(cl, eval->pool, why, fix);
 	else if (eval->gateway)
 		explain_gateway(eval->gateway, why, fix);
-	else if (eval->rank < ARRAY_SIZE(reasons))
+	else if (eval->cause != CAUSE_NONE)
 		explain_reason(cl, eval, why, fix);
 	return why->len > 0;
 }
@@ -266,7 +250,7 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 		cluster_explain_invalid(cl, INVALID_L2ADV, eval->pool, why, fix);
 		buf_add_str(&fix->text, "bring up the BGP sessions");
 	} else if (!eval->l2 && cl->config->n_peers == 0) {
-		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
+		buf_add_str(why, cause_texts[CAUSE_NO_PEER]);
 		cluster_explain_invalid(cl, INVALID_PEER | INVALID_ADV, eval->pool, why, fix);
 		buf_add_str(&fix->text, "create a BGPPeer, or an L2Advertisement");
 	} else if (!eval->l2 && eval->bgp && !eval->has_peer) {
@@ -341,8 +325,7 @@ static void evaluate_speakers(struct cluster *cl, const struct cluster_service *
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
-	struct evaluation eval = {
-		.vips = service->svc->ingress, .rank = ARRAY_SIZE(reasons), .pool = ""};
+	struct evaluation eval = {.vips = service->svc->ingress, .cause = CAUSE_NONE, .pool = ""};
 	bool local = service_is_local(service->svc);
 
 	if (cl->speakers.n == 0 && cl->health.n_starting > 0) {
@@ -378,13 +361,10 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 	if (eval.unselected && service->n_announcements == 0) {
 		explain_unselected(cl, eval.pool, why, fix);
 	} else if (eval.l2 || eval.bgp || eval.gateway || service->n_announcements > 0 ||
-		   eval.rank == ARRAY_SIZE(reasons)) {
+		   eval.cause == CAUSE_NONE) {
 		return explain_unreported(cl, service, &eval, why, fix);
-	} else if (reasons[eval.rank].reason == ANNOUNCE_NO_LOCAL_ENDPOINTS && uncovered) {
-		buf_printf(why,
-			   "externalTrafficPolicy is Local, and node %s has a ready pod but no "
-			   "Ready speaker",
-			   uncovered);
+	} else if (eval.cause == CAUSE_NO_LOCAL_ENDPOINT && uncovered) {
+		buf_printf(why, CAUSE_POD_WITHOUT_SPEAKER, uncovered);
 		buf_add_str(&fix->text, "run a pod on a node with a speaker, or check the "
 					"speakers' pods, node selector and tolerations");
 	} else {
