@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The interface table and its netlink parser. No I/O.
-add_library(links_core STATIC links.c netlink_parse.c return_gateway.c)
+add_library(links_core STATIC links.c links_routes.c netlink_parse.c return_gateway.c)
 target_link_libraries(links_core PUBLIC base api)
 
 add_library(netlink STATIC netlink.c)
