@@ -8,46 +8,9 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 #include "speaker/plan/changes.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/services_impl.h"
 #include "speaker/plan/serving.h"
-#include "speaker/plan/unannounced.h"
 #include "speaker/plan/vips.h"
-
-/*
- * Delays the nodeAssigned Event so that, if a VIP moves again at once, the last Event names the
- * final owner.
- */
-#define ASSIGNED_EVENT_DELAY (500 * USEC_PER_MSEC)
-#define EVENT_NAMES_MAX      8 /* interfaces that an Event lists */
-
-struct service_state {
-	/*
-	 * No node can serve both this Service and the older Services that share its VIP. Stored so
-	 * that the warning is emitted only once.
-	 */
-	bool split;
-	bool has_endpoints;        /* as of the last reconciliation */
-	usec_t first_announcement; /* See struct vip_input. */
-	struct ip last_vips[2];    /* by IP family; kept while the status lacks the VIP */
-	/* By IP family, the VIP that this speaker saw the Service receive, until it is served. */
-	struct ip new_vips[2];
-	bool has_candidates[2]; /* by IP family, for layer 2, as of the last reconciliation */
-	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
-	size_t n_reported[2];
-	struct unannounced unannounced;
-};
-
-struct services {
-	struct plan_context *ctx;
-	const struct announce_view *view;
-	struct table states; /* Service key -> per-Service state */
-	size_t n_acquired;
-};
-
-static struct service_state *state_of(struct services *s, const char *key)
-{
-	return table_ensure(&s->states, key, sizeof(struct service_state));
-}
 
 bool services_is_effective(const struct plan_context *ctx, const struct announce_decision *d,
 			   enum announce_protocol protocol, size_t i)
@@ -59,88 +22,7 @@ bool services_is_effective(const struct plan_context *ctx, const struct announce
 	return !vip_faults_find_blocking(&ctx->vip_faults, &d->ips[i]);
 }
 
-static void warn(const struct services *s, const char *key, const char *reason, const char *text)
-{
-	outbox_event(s->ctx->outbox, API_SERVICE, key, true, reason, text);
-}
-
-/* ---- logs and Events ---- */
-
-static const char *const protocol_names[] = {"layer2", "bgp"};
-
-/* Emits the nodeAssigned Event. Other controllers parse the message, so it is exactly MetalLB's. */
-static void assigned_event_emit(const struct services *s, const char *key,
-				enum announce_protocol protocol)
-{
-	_cleanup_free_ char *text = xasprintf("announcing from node \"%s\" with protocol \"%s\"",
-					      s->ctx->opt->node_name, protocol_names[protocol]);
-
-	outbox_event(s->ctx->outbox, API_SERVICE, key, false, "nodeAssigned", text);
-}
-
-static void announced_log(const struct services *s, const char *key,
-			  const struct announce_decision *d, enum announce_protocol protocol)
-{
-	_cleanup_(buf_fini) struct buf ips = {0};
-	char ip[IP_STR_MAX];
-
-	for (size_t i = 0; i < d->n_ips; i++)
-		if (services_is_effective(s->ctx, d, protocol, i))
-			buf_printf(&ips, "%s%s", ips.len ? ", " : "", ip_format(&d->ips[i], ip));
-	outbox_log(s->ctx->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
-		   "service", key, "protocol", protocol_names[protocol], "ips", buf_str(&ips),
-		   NULL);
-}
-
-/* Schedules assigned_event_emit(). `yielded` is the other owner in a split brain, or "". */
-static void assigned_event_schedule(const struct services *s, const char *key,
-				    struct applied_decision *applied, const char *yielded,
-				    usec_t now)
-{
-	free(applied->pending_event);
-	applied->pending_event = xstrdup(yielded);
-	applied->event_at = now + ASSIGNED_EVENT_DELAY;
-	kube_queue_add_after(s->ctx->services, key, applied->event_at);
-}
-
-static void pending_event_emit(const struct services *s, const char *key,
-			       struct applied_decision *applied, usec_t now)
-{
-	if (!applied || !applied->pending_event)
-		return;
-	if (now < applied->event_at) { /* The Service was dequeued early for another reason. */
-		kube_queue_add_after(s->ctx->services, key, applied->event_at);
-		return;
-	}
-	const char *from = applied->pending_event,
-		   *cause = *from ? "a split brain was resolved" : "";
-
-	for (size_t i = 0; !*from && i < applied->d.l2.n_ips; i++)
-		if (applied->d.l2.ips[i].reason == ANNOUNCE_YES)
-			from = vips_last_move(s->ctx->vips, &applied->d.ips[i], &cause);
-	assigned_event_emit(s, key, ANNOUNCE_LAYER2);
-	outbox_annotate(s->ctx->outbox, cause, from);
-	free(applied->pending_event);
-	applied->pending_event = NULL;
-}
-
-static void withdrawn_log(const struct services *s, const char *key,
-			  enum announce_protocol protocol, const struct ip *ip, const char *reason)
-{
-	char text[IP_STR_MAX];
-
-	outbox_log(s->ctx->outbox, LOG_INFO, "service withdrawn", "event", "serviceWithdrawn",
-		   "service", key, "protocol", protocol_names[protocol], "ip", ip_format(ip, text),
-		   "reason", reason, NULL);
-}
-
-static bool announces(const struct announce_decision *d, enum announce_protocol protocol,
-		      const struct ip *ip)
-{
-	size_t i;
-
-	return decision_find_ip(d, ip, &i) && announce_reason_of(d, protocol, i) == ANNOUNCE_YES;
-}
+/* ---- applying decisions ---- */
 
 /* Reports whether this node has decided to announce a further VIP. */
 static bool has_gained(const struct announce_decision *old, const struct announce_decision *d,
@@ -153,133 +35,6 @@ static bool has_gained(const struct announce_decision *old, const struct announc
 	return false;
 }
 
-/*
- * Reports the VIPs that this node has gained, as soon as an interface or a BGP session carries
- * them. A link or session that flaps afterward is not reported for each Service again.
- */
-static void report_announced(struct services *s, const char *key, struct applied_decision *applied,
-			     enum announce_protocol protocol, usec_t now)
-{
-	size_t *n_reported = &state_of(s, key)->n_reported[protocol];
-	size_t n = 0;
-
-	for (size_t i = 0; i < applied->d.n_ips; i++)
-		if (services_is_effective(s->ctx, &applied->d, protocol, i))
-			n++;
-	if (n <= *n_reported)
-		return;
-	*n_reported = n;
-	announced_log(s, key, &applied->d, protocol);
-	if (protocol == ANNOUNCE_BGP)
-		assigned_event_emit(s, key, protocol);
-	else
-		assigned_event_schedule(s, key, applied, "", now);
-}
-
-/* Returns the reason for withdrawing a VIP. `d` is NULL if the Service was deleted. */
-static const char *withdraw_reason(const struct announce_decision *d,
-				   enum announce_protocol protocol, const struct ip *ip)
-{
-	size_t i;
-
-	if (!d)
-		return "serviceDeleted";
-	if (d->gate != ANNOUNCE_YES)
-		return announce_reason_text(d->gate);
-	return decision_find_ip(d, ip, &i)
-		       ? announce_reason_text(announce_reason_of(d, protocol, i))
-		       : "loadBalancerIPChanged";
-}
-
-/* Logs the VIPs that this node stops announcing. Returns whether there are any. */
-static bool report_withdrawn(const struct services *s, const char *key,
-			     const struct announce_decision *old, const struct announce_decision *d,
-			     enum announce_protocol protocol)
-{
-	bool any = false;
-
-	for (size_t i = 0; old && i < old->n_ips; i++) {
-		const struct ip *ip = &old->ips[i];
-
-		if (announce_reason_of(old, protocol, i) != ANNOUNCE_YES ||
-		    announces(d, protocol, ip))
-			continue;
-		withdrawn_log(s, key, protocol, ip, withdraw_reason(d, protocol, ip));
-		any = true;
-	}
-	return any;
-}
-
-static bool lacks_interface(const struct announce_decision *d, const struct ip *ip)
-{
-	size_t i;
-
-	return d && d->gate == ANNOUNCE_YES && decision_find_ip(d, ip, &i) &&
-	       d->l2.ips[i].detail == ANNOUNCE_DETAIL_NO_INTERFACE;
-}
-
-static void add_names(const struct strs *names, struct buf *out)
-{
-	for (size_t i = 0; i < names->n && i < EVENT_NAMES_MAX; i++)
-		buf_printf(out, "%s%s", i ? ", " : "", names->items[i]);
-	if (names->n > EVENT_NAMES_MAX)
-		buf_printf(out, " and %zu more", names->n - EVENT_NAMES_MAX);
-}
-
-/* Emits a warning Event if this node was elected but has none of the selected interfaces. */
-static void report_missing_interfaces(const struct services *s, const char *key,
-				      const struct announce_decision *old,
-				      const struct announce_decision *d)
-{
-	for (size_t i = 0; i < d->n_ips; i++) {
-		char ip[IP_STR_MAX];
-
-		if (!lacks_interface(d, &d->ips[i]) || lacks_interface(old, &d->ips[i]))
-			continue;
-		_cleanup_(arena_freep) struct arena *a = arena_new();
-		_cleanup_(buf_fini) struct buf text = {0};
-		struct strs local = links_names(s->ctx->links, a);
-
-		local = strs_sorted(a, &local);
-		/* The first clause matches MetalLB's Event, because users search for it. */
-		buf_printf(
-			&text,
-			"the interfaces specified by LB IP \"%s\" doesn't exist in assigned node "
-			"\"%s\" with protocol \"layer2\": the L2Advertisements name ",
-			ip_format(&d->ips[i], ip), s->ctx->opt->node_name);
-		add_names(&d->l2.ips[i].interfaces, &text);
-		buf_add_str(&text,
-			    local.n ? ", but the node has " : ", and all interfaces are excluded");
-		add_names(&local, &text);
-		warn(s, key, "announceFailed", buf_str(&text));
-	}
-}
-
-/*
- * Emits a warning Event when a VIP turns out to be this node's default gateway. Only the first node
- * of the gateway's subnet does so.
- */
-static void report_gateways(const struct services *s, const char *key,
-			    const struct announce_decision *old, const struct announce_decision *d)
-{
-	for (size_t i = 0; i < d->n_ips; i++) {
-		char ip[IP_STR_MAX];
-
-		if (!decision_is_gateway(d, &d->ips[i]) || decision_is_gateway(old, &d->ips[i]) ||
-		    unannounced_has_earlier_neighbor(s->ctx, &d->ips[i]))
-			continue;
-		_cleanup_free_ char *text =
-			xasprintf("%s is the default gateway of node \"%s\", which does not "
-				  "announce it; add it to the pool's spec.avoidAddresses, and "
-				  "recreate the Service",
-				  ip_format(&d->ips[i], ip), s->ctx->opt->node_name);
-
-		warn(s, key, "GatewayIPAllocated", text);
-	}
-}
-
-/* ---- applying decisions ---- */
-
 static void l2_apply(struct services *s, const char *key, const struct announce_decision *old,
 		     const struct announce_decision *d)
 {
@@ -287,8 +42,8 @@ static void l2_apply(struct services *s, const char *key, const struct announce_
 		state_of(s, key)->n_reported[ANNOUNCE_LAYER2] = 0;
 		s->n_acquired++;
 	}
-	report_missing_interfaces(s, key, old, d);
-	report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2);
+	services_report_missing_interfaces(s, key, old, d);
+	services_report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2);
 }
 
 static void bgp_apply(struct services *s, const char *key, const struct announce_decision *old,
@@ -296,73 +51,9 @@ static void bgp_apply(struct services *s, const char *key, const struct announce
 {
 	if (has_gained(old, d, ANNOUNCE_BGP))
 		state_of(s, key)->n_reported[ANNOUNCE_BGP] = 0;
-	report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
+	services_report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
 		sessions_invalidate_routes(s->ctx->sessions);
-}
-
-static bool has_reason(const struct announce_decision *d, enum announce_reason reason)
-{
-	for (size_t i = 0; d && i < d->n_ips; i++)
-		if (announce_reason_of(d, ANNOUNCE_LAYER2, i) == reason)
-			return true;
-	return d && d->gate == reason;
-}
-
-/* Logs an invalid or disallowed VIP once, when the error first occurs. */
-static void invalid_ip_log(const struct services *s, const char *key,
-			   const struct announce_decision *old, const struct announce_decision *d)
-{
-	static const enum announce_reason bad[] = {ANNOUNCE_INVALID_IP, ANNOUNCE_IP_NOT_ALLOWED};
-
-	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-		if (has_reason(d, bad[i]) && !has_reason(old, bad[i]))
-			outbox_log_limited(s->ctx->outbox, LOG_ERROR, "service cannot be announced",
-					   "service", key, "reason", announce_reason_text(bad[i]),
-					   NULL);
-}
-
-/*
- * Another node's ServiceL2Status for a Service that this node announces indicates a split brain,
- * caused by a stalled process or a partition. Record that node, so that nodeAssigned is emitted
- * again when all such nodes have yielded, and the last Event names the actual owner.
- */
-void services_l2_status_added(struct services *s, const char *key, const char *node)
-{
-	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
-
-	if (!applied_decision_replies_l2(applied) || strcmp(node, s->ctx->opt->node_name) == 0)
-		return;
-	for (size_t i = 0; i < applied->d.l2.n_ips; i++)
-		if (applied->d.l2.ips[i].winner && strcmp(applied->d.l2.ips[i].winner, node) == 0)
-			return; /* The node owns another VIP of the Service. */
-	if (!applied->conflicting_owners)
-		applied->conflicting_owners = xcalloc(1, sizeof(struct table));
-	table_ensure(applied->conflicting_owners, node, sizeof(bool));
-	/* The split brain continues: a third owner has merely deleted this node's object. */
-	if (applied->pending_event && *applied->pending_event) {
-		free(applied->pending_event);
-		applied->pending_event = NULL;
-	}
-}
-
-void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now)
-{
-	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
-
-	if (!applied || !applied->conflicting_owners)
-		return;
-	table_del(applied->conflicting_owners, node);
-	if (table_count(applied->conflicting_owners) > 0)
-		return;
-	applied_decision_clear_conflicts(applied);
-	if (!applied_decision_announces_l2(applied))
-		return;
-	/* A pending Event is postponed, so that it follows the other node's own delayed Event. */
-	if (applied->pending_event)
-		applied->event_at = now + ASSIGNED_EVENT_DELAY;
-	else
-		assigned_event_schedule(s, key, applied, node, now);
 }
 
 static void pending_event_move(struct applied_decision *new, struct applied_decision *old)
@@ -383,8 +74,8 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 
 	if (!l2 && !bgp && old->gate == d->gate)
 		return;
-	invalid_ip_log(s, key, old, d);
-	report_gateways(s, key, old, d);
+	services_report_invalid_ips(s, key, old, d);
+	services_report_gateways(s, key, old, d);
 	s->ctx->changes |= PLAN_DECISIONS;
 	if (decision_has_shares(old) || decision_has_shares(d))
 		s->ctx->changes |= PLAN_SHARES;
@@ -414,8 +105,8 @@ static void apply_deletion(struct services *s, const char *key)
 	s->ctx->changes |= PLAN_DECISIONS;
 	if (decision_has_shares(&old->d))
 		s->ctx->changes |= PLAN_SHARES;
-	report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
-	if (report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
+	services_report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
+	if (services_report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
 		sessions_invalidate_routes(s->ctx->sessions);
 	statuses_enqueue(s->ctx->statuses, key);
 	applied_decision_free(old);
@@ -643,9 +334,9 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 	struct unannounced_input report = {s->ctx, key, &in, &d, a};
 
-	report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
-	report_announced(s, key, applied, ANNOUNCE_BGP, now);
-	pending_event_emit(s, key, applied, now);
+	services_report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
+	services_report_announced(s, key, applied, ANNOUNCE_BGP, now);
+	services_report_pending(s, key, applied, now);
 	unannounced_update(&state_of(s, key)->unannounced, &report, now);
 }
 
@@ -705,12 +396,6 @@ size_t services_take_acquired(struct services *s)
 
 	s->n_acquired = 0;
 	return n;
-}
-
-void services_flush_events(struct services *s)
-{
-	table_for_each (&s->ctx->decisions, e)
-		pending_event_emit(s, e->key, e->value, USEC_NEVER);
 }
 
 /* ---- lifecycle ---- */
