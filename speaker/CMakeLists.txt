@@ -10,7 +10,7 @@ target_link_libraries(speaker_options PUBLIC base_shell config)
 # Everything except main().
 add_library(speaker_program STATIC status/bfd_metrics.c status/bgp_metrics.c frrk8s/frrk8s.c
   restart_note_io.c members_io.c ports.c serving_io.c status/print_status.c status/report.c servers.c
-  speaker.c status/speaker_metrics.c status/publisher.c status/tcp_probe.c)
+  speaker.c state_reports.c status/speaker_metrics.c status/publisher.c status/tcp_probe.c)
 target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_shell kube health_io
   helper_client layer2_io netlink netlink_request plan_core serve serve_metrics speaker_options
   dataplane version cache down_reporter_core health_status_core PkgConfig::MNL ev)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Passes each input to the plan (the speaker's decision logic), then flushes the packets of the
- * protocol engines (ARP/NDP, gossip, heartbeats, BGP) and the plan's logs and Events. All decisions
- * are made in the plan.
+ * protocol engines (ARP/NDP, gossip, heartbeats, BGP) and the plan's logs and Events.
  */
 #include "speaker/speaker.h"
 
@@ -27,57 +26,15 @@
 #include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
-#include "speaker/plan/subscriptions.h"
 #include "speaker/restart_note_io.h"
 #include "speaker/serving_io.h"
+#include "speaker/speaker_impl.h"
 #include "speaker/status/down_reporter.h"
 #include "speaker/status/publisher.h"
 #include "speaker/status/report.h"
 #include "speaker/status/session_status.h"
 #include "speaker/status/speaker_metrics.h"
 #include "speaker/status/tcp_probe.h"
-
-#define KUBELET_PORT 10250
-
-struct speaker {
-	struct ev_loop *loop;
-	struct kube_client *client;
-	const struct speaker_options *opt;
-	struct subscriptions watched;
-
-	struct cache *cache;
-	struct cache_watch *watch;
-	/* The NodePort Services of the speaker's namespace. NULL without --canary-service. */
-	struct cache *canary_cache;
-	struct cache_watch *canary_watch;
-	struct kube_recorder *recorder;
-	struct config_state *state;
-	struct buf port_errors;                /* the port settings that have failed */
-	struct session_status *session_status; /* NULL without --pod-name */
-	struct writer *state_writer, *status_writer, *session_writer;
-	struct restart_note_io *restart_note;
-	struct publisher *publisher;
-	struct down_reporter *down_reporter; /* NULL without --mark-pods-not-ready */
-	struct writer *down_writer;
-	struct tcp_prober *prober;
-
-	struct links *links;
-	struct netlink *netlink;
-	struct responder *responder;
-	struct l2_io *l2;
-	struct members_io *members;
-	struct checks_io *checks;
-	struct serving_io *serving;
-	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
-	struct bfd *bfd; /* NULL without `bgp` */
-	struct frrk8s *frrk8s;
-	struct dataplane *dataplane;
-
-	struct plan *plan;
-	ev_timer plan_timer, trim;
-	ev_check step; /* never started; see step_request() */
-	bool stepping, step_again;
-};
 
 /* ---- logs, Events and metrics ---- */
 
@@ -148,63 +105,6 @@ static void takeover_update(struct speaker *s)
 	frrk8s_take_over(s->frrk8s);
 }
 
-/* Reports configuration, frr-k8s, socket, RBAC and data plane errors in the ConfigurationState. */
-static void state_write(struct speaker *s)
-{
-	_cleanup_(json_putp) json_object *errors = json_new("[]");
-	_cleanup_(json_putp) json_object *unavailable = dataplane_problems(s->dataplane);
-	const char *unwritten = frrk8s_problem(s->frrk8s);
-	size_t n_peers;
-	const struct config_peer *const *peers =
-		sessions_peers(plan_context(s->plan)->sessions, &n_peers);
-
-	json_for_each (plan_context(s->plan)->config_errors->errors, error)
-		json_append(errors, "%p", json_object_get(error));
-	if (plan_stats(s->plan).stops_rollout)
-		config_state_add_error(errors, CONFIG_STATE_STOPS_ROLLOUT,
-				       plan_context(s->plan)->opt->pod_name,
-				       "staying unready to stop the rollout until the invalid "
-				       "objects are corrected or deleted");
-	if (unwritten && !frrk8s_is_blocked(s->frrk8s))
-		config_state_add_error(errors, "", "", "a BGPPeer change is not applied: %s",
-				       unwritten);
-	for (size_t i = 0; frrk8s_is_blocked(s->frrk8s) && i < n_peers; i++)
-		config_state_add_error(errors, "BGPPeer", peers[i]->name,
-				       "cannot write the FRRConfiguration: %s", unwritten);
-	if (s->port_errors.len)
-		config_state_add_error(errors, "", "", "%s", buf_str(&s->port_errors));
-	if (plan_stats(s->plan).reports_pods_forbidden)
-		config_state_add_error(errors, "", "", PLAN_PODS_FORBIDDEN);
-	if (s->l2 && *l2_io_error(s->l2))
-		config_state_add_error(errors, CONFIG_STATE_LAYER2,
-				       plan_context(s->plan)->opt->node_name, "%s",
-				       l2_io_error(s->l2));
-	if (config_state_set(s->state, errors, unavailable, clock_wall()))
-		writer_enqueue(s->state_writer, s->watched.state_name);
-}
-
-/* Logs and reports a change in the settings whose ports cannot be opened. */
-static void port_errors_update(struct speaker *s)
-{
-	const char *const errors[][2] = {
-		{"bgpListenPort", bgp_listen_error(s->bgp)},
-		{"heartbeatPort", members_io_heartbeat_error(s->members)},
-	};
-	_cleanup_(buf_fini) struct buf text = {0};
-
-	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
-		if (*errors[i][1])
-			buf_printf(&text, "%s%s: %s", text.len ? "; " : "", errors[i][0],
-				   errors[i][1]);
-	if (strcmp(buf_str(&text), buf_str(&s->port_errors)) == 0)
-		return;
-	if (text.len)
-		log_error("failed to open a port, retrying", "error", buf_str(&text), NULL);
-	buf_clear(&s->port_errors);
-	buf_add_str(&s->port_errors, buf_str(&text));
-	state_write(s);
-}
-
 static enum pod_watch pod_watch_state(const struct speaker *s)
 {
 	if (cache_watch_is_forbidden(s->watch, API_POD))
@@ -232,35 +132,6 @@ static void own_pod_read(struct speaker *s)
 	kube_client_get(s->client, &pod, on_own_pod, s);
 }
 
-/* A firewall between working nodes is likely to allow the gossip port or the kubelet's port. */
-static void down_report_update(struct speaker *s)
-{
-	const uint16_t ports[] = {s->opt->gossip_port, KUBELET_PORT};
-	struct ip ip;
-
-	if (down_reporter_update(s->down_reporter, clock_now(), clock_wall()))
-		writer_enqueue(s->down_writer, s->watched.state_name);
-	while (down_reporter_next_probe(s->down_reporter, &ip))
-		for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
-			int r = tcp_prober_start(s->prober, &ip, ports[i]);
-
-			if (r < 0)
-				log_warn("failed to probe a node that is Down", "error",
-					 strerror(-r), NULL);
-		}
-}
-
-static void on_tcp_reply(void *user, const struct ip *ip)
-{
-	struct speaker *s = user;
-	char text[IP_STR_MAX];
-
-	log_info("not reporting a node as down: it replies to TCP", "ip", ip_format(ip, text),
-		 NULL);
-	down_reporter_veto(s->down_reporter, ip);
-	down_report_update(s);
-}
-
 /* After the termination signal, the note belongs to the next speaker. */
 static void restart_note_update(struct speaker *s)
 {
@@ -282,10 +153,10 @@ static void changes_apply(struct speaker *s)
 	unsigned changes = plan_take_changes(s->plan);
 
 	if (changes & PLAN_ERRORS || (changes & PLAN_PEERS && frrk8s_problem(s->frrk8s)))
-		state_write(s);
+		speaker_state_write(s);
 	if (changes & PLAN_HEALTH) {
 		if (s->down_reporter)
-			down_report_update(s);
+			speaker_down_report_update(s);
 		publisher_schedule(s->publisher);
 		dataplane_changed(s->dataplane, DATAPLANE_NODES);
 	}
@@ -350,7 +221,7 @@ static void outputs_flush(struct speaker *s)
 	plan_set_pod_watch(s->plan, pod_watch_state(s), clock_now());
 	changes_apply(s);
 	engines_flush(s);
-	port_errors_update(s);
+	speaker_port_errors_update(s);
 	takeover_update(s);
 	plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
 	flush_outbox(s);
@@ -489,7 +360,7 @@ static void on_address_claim(void *user, const struct address_claim *claim)
 
 static void on_l2_error_change(void *user)
 {
-	state_write(user);
+	speaker_state_write(user);
 }
 
 static void on_probe(void *user, const struct responder_probe *result)
@@ -551,7 +422,7 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 		sessions_failed(plan_context(s->plan)->sessions, reason, text);
 	sessions_set_frrk8s_problem(plan_context(s->plan)->sessions,
 				    frrk8s_is_blocked(s->frrk8s) ? text : NULL);
-	state_write(s);
+	speaker_state_write(s);
 	step_request(s);
 }
 
@@ -562,7 +433,7 @@ static void on_frrk8s_change(void *user)
 
 static void on_dataplane_problem(void *user)
 {
-	state_write(user);
+	speaker_state_write(user);
 }
 
 static void on_restart_note(void *user, const struct restart_note *note)
@@ -684,37 +555,6 @@ static void setup_canary_cache(struct speaker *s)
 	s->canary_watch = cache_watch_new(s->client, s->canary_cache);
 }
 
-static void setup_config_state(struct speaker *s)
-{
-	struct config_state_spec spec = {
-		.ns = s->opt->ns,
-		.name = s->watched.state_name,
-		.pod_name = s->opt->pod_name,
-		.component = "speaker",
-		.node = s->opt->node_name,
-		.field_manager = "metallb-speaker",
-		.condition = "configReconcilerValid",
-		.valid_text = "the configuration was applied",
-	};
-
-	s->state = config_state_new(&spec);
-	struct writer_spec writer_spec = config_state_writer_spec(s->state);
-
-	s->state_writer = writer_new(s->client, &writer_spec);
-}
-
-static void setup_down_reporter(struct speaker *s)
-{
-	if (!s->opt->mark_pods_not_ready)
-		return;
-	s->down_reporter = down_reporter_new(plan_context(s->plan)->health, s->cache, s->opt->ns,
-					     s->opt->heartbeat_timeout);
-	struct writer_spec writer_spec = down_reporter_writer_spec(s->down_reporter);
-
-	s->down_writer = writer_new(s->client, &writer_spec);
-	s->prober = tcp_prober_new(s->loop, on_tcp_reply, s);
-}
-
 static void setup_bgp(struct speaker *s)
 {
 	struct bgp_options opt = {
@@ -766,7 +606,7 @@ static void setup_plan(struct speaker *s)
 
 	s->status_writer = writer_new(s->client, &statuses);
 	setup_session_status(s);
-	setup_down_reporter(s);
+	speaker_setup_down_reporter(s);
 	s->frrk8s = frrk8s_new(&frrk8s);
 	note.cache = s->cache;
 	s->restart_note = restart_note_io_new(&note);
@@ -807,7 +647,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 	s->plan_timer.data = s->step.data = s;
 	speaker_metrics_init();
 	s->recorder = kube_recorder_new(client, "metallb-speaker", opt->node_name);
-	setup_config_state(s);
+	speaker_setup_config_state(s);
 	setup_engines(s, exclude);
 	setup_plan(s);
 	s->dataplane = dataplane_new(
