@@ -7,8 +7,8 @@ add_library(kube_core STATIC cache/apply.c cache/continuity.c write/config_state
 target_link_libraries(kube_core PUBLIC api base PkgConfig::JSONC)
 
 # API client I/O: sockets, clock and files.
-add_library(kube STATIC client/http.c client/http_access.c client/client.c client/config.c
-  client/credfile.c client/ping.c write/event.c cache/informer.c write/writer.c write/lease.c)
+add_library(kube STATIC client/http.c client/http_access.c client/http_pool.c client/client.c
+  client/config.c client/credfile.c client/ping.c write/event.c cache/informer.c write/writer.c write/lease.c)
 target_link_libraries(kube PUBLIC kube_core base_shell ev PRIVATE version yaml PkgConfig::CURL)
 
 # The cluster cache (no I/O) and the informers that fill it.

@@ -2,7 +2,7 @@
 /*
  * Checks a connection with HTTP/2 PINGs (RFC 9113, section 6.7). Unlike TCP keepalives, PINGs
  * detect a server that hangs while its kernel still replies, and they reset the idle timer of a TCP
- * proxy. Private to http.c.
+ * proxy. Private to http_pool.c.
  *
  * libcurl does not report the replies to PINGs, so any data that the socket receives counts as a
  * reply. Silence is measured by counting calls of ping_has_timed_out(), not with the clock, so a
