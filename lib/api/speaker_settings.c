@@ -55,10 +55,12 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 
 static bool bool_parse(const char *text, int64_t *value)
 {
-	bool on = false, ok = flag_parse_bool(text, &on);
+	bool on;
 
+	if (!flag_parse_bool(text, &on))
+		return false;
 	*value = on;
-	return ok;
+	return true;
 }
 
 static bool number_parse(const char *text, int64_t min, int64_t max, int64_t *value)
