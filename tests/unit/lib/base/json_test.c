@@ -60,7 +60,7 @@ static void test_optional_members(void **state)
 static void test_arguments_are_never_parsed(void **state)
 {
 	(void)state;
-	assert_json("{\"'\\\":%s\":\"\\\",\\\\\\n\\u0001\\ufffd/\"}", "{%s:%s}", "'\":%s",
+	assert_json("{\"'\\\":%s\":\"\\\",\\\\\\n\\u0001\ufffd/\"}", "{%s:%s}", "'\":%s",
 		    "\",\\\n\x01\xff/");
 	assert_json("\"a\\u0000b\"", "%p", json_object_new_string_len("a\0b", 3));
 }

@@ -276,6 +276,7 @@ static void test_record_l2(void **state)
 		FIELD_TO(struct announce_l2_ip, best, NULL),
 		FIELD(struct announce_l2_ip, proxied),
 		FIELD_IGNORED(struct announce_l2_ip, lacks_interfaces, "only an input of `detail`"),
+		FIELD_IGNORED(struct announce_l2_ip, tenant, "not recorded"),
 		FIELD_IGNORED(struct announce_l2_ip, advs, "not recorded"),
 		FIELD_IGNORED(struct announce_l2_ip, n_advs, "not recorded"),
 		FIELD_IGNORED(struct announce_l2_ip, candidates, "not recorded"),

@@ -96,7 +96,7 @@ static void test_causes(void **ctx)
 static void test_pod_on_a_node_without_a_speaker(void **ctx)
 {
 	static const char *const missing =
-		"externalTrafficPolicy is Local, and node node2 has a ready pod but no running";
+		"externalTrafficPolicy is Local, and node node2 has a ready pod but no Ready";
 	const struct {
 		const char *l2, *bgp, *cause;
 	} cases[] = {
