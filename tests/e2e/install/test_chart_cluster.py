@@ -332,6 +332,26 @@ def test_replacing_the_roles_drops_no_bgp_session(cluster):
         assert sessions() == undisturbed
 
 
+def test_restart_note_is_cleared_without_a_readiness_probe(cluster):
+    """The event loop advances the speaker's lifecycle. Nothing requests /readyz here."""
+    def states():
+        found = [each["metadata"] for each in cluster.api.list("ConfigurationState", SYSTEM) if each["metadata"]["name"].startswith("speaker-")]
+        return [(meta["ownerReferences"][0]["kind"], "metallb.io/bgp-sessions-up" in meta.get("annotations", {})) for meta in found]
+
+    shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait --set speaker.readinessProbe.enabled=false")
+    machine = cluster.client("note-router")
+    neighbors = [{"address": node.plan.ip4, "local": machine.ip4, "asn": 1, "families": "4", "password": "a"} for node in cluster.nodes]
+    with contextlib.closing(Frr(machine.ns, neighbors, asn=2)) as frr:
+        frr.start()
+        add_peer_with_password(cluster)
+        cluster.api.patch("BGPPeer", "tor", {"spec": {"peerAddress": machine.ip4, "nodeSelectors": None}}, SYSTEM)
+        cluster.wait_for(lambda: all(frr.neighbor(node.plan.ip4).get("bgpState") == "Established" for node in cluster.nodes), 60, "the sessions")
+        shell(cluster, f"kubectl -n {SYSTEM} rollout restart daemonset/metallb-speaker")
+        cluster.wait_for(lambda: ("Node", True) in states(), 60, "a restart note")
+        shell(cluster, f"kubectl -n {SYSTEM} rollout status daemonset/metallb-speaker --timeout=150s")
+        cluster.wait_for(lambda: states() == [("Pod", False)] * len(cluster.nodes), 60, "the removal of the restart notes")
+
+
 def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
     def wait_for_image(image):
         def images():
