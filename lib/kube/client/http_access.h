@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How the HTTP client reaches its server: the proxy, TLS and credentials. Private to http.c. */
+/* How the HTTP client reaches its server: the proxy, TLS and credentials. Private to the client. */
 #ifndef LIB_KUBE_CLIENT_HTTP_ACCESS_H
 #define LIB_KUBE_CLIENT_HTTP_ACCESS_H
 
