@@ -29,4 +29,20 @@ char *x509_write(X509 *const *items, size_t n);
 /* Returns the private key as PEM text, which the caller frees. */
 char *x509_write_key(EVP_PKEY *key);
 
+/* Frees *bio. For use with _cleanup_(). */
+static inline void bio_freep(BIO **bio)
+{
+	BIO_free(*bio);
+}
+
+/* Prevents OpenSSL from prompting for the passphrase of an encrypted key. */
+static inline int x509_no_password(char *buf, int size, int writing, void *user)
+{
+	(void)buf;
+	(void)size;
+	(void)writing;
+	(void)user;
+	return -1;
+}
+
 #endif

@@ -12,6 +12,7 @@
 #include <openssl/pem.h>
 #include <string.h>
 
+#include "metallb/x509.h"
 #include "metallb/xalloc.h"
 
 #define FLAG_MAX 4096
@@ -169,21 +170,6 @@ static void tls_identity_freep(struct tls_identity **id)
 	*id = tls_identity_free(*id);
 }
 
-static void bio_freep(BIO **bio)
-{
-	BIO_free(*bio);
-}
-
-/* Prevents OpenSSL from prompting for the passphrase of an encrypted key. */
-static int no_password(char *buf, int size, int writing, void *user)
-{
-	(void)buf;
-	(void)size;
-	(void)writing;
-	(void)user;
-	return -1;
-}
-
 static bool read_certificates(struct tls_identity *id, const char *pem, size_t len, struct err *err)
 {
 	_cleanup_(bio_freep) BIO *bio = BIO_new_mem_buf(pem, (int)len);
@@ -191,13 +177,13 @@ static bool read_certificates(struct tls_identity *id, const char *pem, size_t l
 
 	if (!bio)
 		abort();
-	id->cert = PEM_read_bio_X509(bio, NULL, no_password, NULL);
+	id->cert = PEM_read_bio_X509(bio, NULL, x509_no_password, NULL);
 	if (!id->cert)
 		return err_set(err, "the certificate is not PEM: %s", openssl_reason());
 	id->chain = sk_X509_new_null();
 	if (!id->chain)
 		abort();
-	while ((x = PEM_read_bio_X509(bio, NULL, no_password, NULL)))
+	while ((x = PEM_read_bio_X509(bio, NULL, x509_no_password, NULL)))
 		if (sk_X509_push(id->chain, x) <= 0)
 			abort();
 	/* OpenSSL reports the end of input as PEM_R_NO_START_LINE. */
@@ -223,7 +209,7 @@ struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, con
 	_cleanup_(bio_freep) BIO *bio = BIO_new_mem_buf(key_pem, (int)key_len);
 	if (!bio)
 		abort();
-	id->key = PEM_read_bio_PrivateKey(bio, NULL, no_password, NULL);
+	id->key = PEM_read_bio_PrivateKey(bio, NULL, x509_no_password, NULL);
 	if (!id->key) {
 		err_set(err, "the private key must be unencrypted and in PEM format");
 		ERR_clear_error();

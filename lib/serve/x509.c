@@ -19,11 +19,6 @@
 #define COMMON_NAME_MAX 64 /* maximum bytes in a common name */
 #define ORGANIZATION    "metallb"
 
-static void bio_freep(BIO **b)
-{
-	BIO_free(*b);
-}
-
 static char *bio_text(BIO *bio)
 {
 	char *data;

@@ -35,11 +35,6 @@ static void pkey_freep(EVP_PKEY **k)
 	EVP_PKEY_free(*k);
 }
 
-static void bio_freep(BIO **b)
-{
-	BIO_free(*b);
-}
-
 static void bundle_fini(struct bundle *b)
 {
 	for (size_t i = 0; i < b->n; i++)
@@ -69,15 +64,6 @@ bool certs_equal(const struct certs *a, const struct certs *b)
 
 /* ---- parsing ---- */
 
-static int no_password(char *buf, int size, int writing, void *user)
-{
-	(void)buf;
-	(void)size;
-	(void)writing;
-	(void)user;
-	return -1;
-}
-
 /* Parses up to CERTS_BUNDLE_MAX certificates, stopping at the first malformed one. */
 static void bundle_init(struct bundle *b, const char *pem)
 {
@@ -87,7 +73,8 @@ static void bundle_init(struct bundle *b, const char *pem)
 	_cleanup_(bio_freep) BIO *bio = BIO_new_mem_buf(pem, -1);
 	X509 *x;
 
-	while (b->n < CERTS_BUNDLE_MAX && (x = PEM_read_bio_X509(bio, NULL, no_password, NULL)))
+	while (b->n < CERTS_BUNDLE_MAX &&
+	       (x = PEM_read_bio_X509(bio, NULL, x509_no_password, NULL)))
 		b->items[b->n++] = x;
 	ERR_clear_error();
 }
@@ -97,7 +84,7 @@ static EVP_PKEY *read_key(const char *pem)
 	if (!pem || strlen(pem) > CERTS_PEM_MAX)
 		return NULL;
 	_cleanup_(bio_freep) BIO *bio = BIO_new_mem_buf(pem, -1);
-	EVP_PKEY *key = PEM_read_bio_PrivateKey(bio, NULL, no_password, NULL);
+	EVP_PKEY *key = PEM_read_bio_PrivateKey(bio, NULL, x509_no_password, NULL);
 
 	ERR_clear_error();
 	return key;
