@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "metallb/arena.h"
+
 struct kube_store;
 
 size_t kube_store_count(const struct kube_store *s);
@@ -20,5 +22,7 @@ void *kube_store_find_ns(const struct kube_store *s, const char *ns, const char 
  * loop.
  */
 void *kube_store_next(const struct kube_store *s, size_t *pos, const char **key);
+/* Returns an array of pointers to the *n objects in insertion order, allocated in `a`. */
+const void *kube_store_list(const struct kube_store *s, struct arena *a, size_t *n);
 
 #endif

@@ -60,26 +60,13 @@ static void set_state(struct password_sync *ps, const char *error, bool done)
 		ps->spec.on_change(ps->spec.user);
 }
 
-static const void **list_of(const struct kube_informer *informer, size_t *n)
-{
-	const struct kube_store *store = kube_informer_store(informer);
-	const void **list = xcalloc(kube_store_count(store) + 1, sizeof(*list));
-	size_t pos = 0;
-
-	*n = 0;
-	for (const void *o; (o = kube_store_next(store, &pos, NULL));)
-		list[(*n)++] = o;
-	return list;
-}
-
 static bool make_patch(const struct password_sync *ps, const struct secret *copy, struct buf *out)
 {
+	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct objects objs = {0};
-	_cleanup_free_ const void **peers = list_of(ps->peers, &objs.n_peers);
-	_cleanup_free_ const void **secrets = list_of(ps->secrets, &objs.n_secrets);
 
-	objs.peers = (const void *)peers;
-	objs.secrets = (const void *)secrets;
+	objs.peers = kube_store_list(kube_informer_store(ps->peers), a, &objs.n_peers);
+	objs.secrets = kube_store_list(kube_informer_store(ps->secrets), a, &objs.n_secrets);
 	return passwords_patch(&objs, copy, out);
 }
 

@@ -154,13 +154,10 @@ static bool node_changed(const struct node *before, const struct node *after)
 
 static void vip_pods_changed(struct reconcile *r)
 {
-	const struct kube_store *store = cache_store(r->ctx.cache, API_POD);
-	_cleanup_free_ const struct pod **pods =
-		xcalloc(kube_store_count(store) + 1, sizeof(*pods));
-	size_t n = 0, pos = 0;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	size_t n;
+	const struct pod *const *pods = cache_list(r->ctx.cache, API_POD, a, &n);
 
-	while ((pods[n] = kube_store_next(store, &pos, NULL)))
-		n++;
 	assigner_set_vip_pods(r->ctx.assigner, pods, n);
 	pool_status_enqueue(&r->ctx);
 	enqueue(r, PENDING_KEY);

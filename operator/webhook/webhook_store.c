@@ -197,19 +197,13 @@ void webhook_store_retry_soon(struct webhook_store *s)
 
 static void list_all(struct webhook_store *s)
 {
-	const struct kube_store *store = kube_informer_store(s->services);
-	const struct admit_service **services;
-	size_t pos = 0;
-
 	arena_free(s->lists);
 	s->lists = arena_new();
 	cache_config_objects(s->cache, s->lists, &s->built.objs);
 	s->built.states =
 		cache_list(s->cache, API_CONFIGURATIONSTATE, s->lists, &s->built.n_states);
-	services = arena_calloc(s->lists, kube_store_count(store), sizeof(*services));
-	for (s->built.n_services = 0; s->built.n_services < kube_store_count(store);)
-		services[s->built.n_services++] = kube_store_next(store, &pos, NULL);
-	s->built.services = services;
+	s->built.services =
+		kube_store_list(kube_informer_store(s->services), s->lists, &s->built.n_services);
 }
 
 void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out)

@@ -429,14 +429,7 @@ bool cache_is_listed(const struct cache *c, enum api_kind kind)
 
 const void *cache_list(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)
 {
-	const struct kube_store *store = cache_store(c, kind);
-	const void **list = arena_calloc(a, kube_store_count(store), sizeof(*list));
-	size_t pos = 0;
-
-	*n = 0;
-	for (const void *obj; (obj = kube_store_next(store, &pos, NULL));)
-		list[(*n)++] = obj;
-	return list;
+	return kube_store_list(cache_store(c, kind), a, n);
 }
 
 static const char *bgp_extras(const struct cache *c)

@@ -160,3 +160,14 @@ void *kube_store_next(const struct kube_store *s, size_t *pos, const char **key)
 		*key = t->key;
 	return ((struct entry *)t->value)->value;
 }
+
+const void *kube_store_list(const struct kube_store *s, struct arena *a, size_t *n)
+{
+	const void **list = arena_calloc(a, kube_store_count(s), sizeof(*list));
+	size_t pos = 0;
+
+	*n = 0;
+	for (const void *obj; (obj = kube_store_next(s, &pos, NULL));)
+		list[(*n)++] = obj;
+	return list;
+}
