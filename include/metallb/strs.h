@@ -18,6 +18,8 @@ static inline bool str_eq(const char *a, const char *b)
 	return strcmp(a ? a : "", b ? b : "") == 0;
 }
 
+bool str_ends_with(const char *s, const char *end);
+
 struct strs {
 	const char *const *items;
 	size_t n;

@@ -81,3 +81,10 @@ struct ip strs_first_ip(const struct strs *list, int family)
 			return ip;
 	return (struct ip){0};
 }
+
+bool str_ends_with(const char *s, const char *end)
+{
+	size_t n = strlen(s), m = strlen(end);
+
+	return n >= m && strcmp(s + n - m, end) == 0;
+}

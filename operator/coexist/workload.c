@@ -28,20 +28,13 @@ static char *image_path(const char *image)
 	return xstrndup(path, strcspn(path, ":@"));
 }
 
-static bool ends_with(const char *s, const char *end)
-{
-	size_t n = strlen(s), m = strlen(end);
-
-	return n >= m && strcmp(s + n - m, end) == 0;
-}
-
 static enum workload_kind classify_image(const char *image)
 {
 	_cleanup_free_ char *path = image_path(image);
 
-	if (ends_with(path, "metallb/controller") || ends_with(path, "metallb-controller"))
+	if (str_ends_with(path, "metallb/controller") || str_ends_with(path, "metallb-controller"))
 		return WORKLOAD_METALLB_CONTROLLER;
-	if (ends_with(path, "metallb/speaker") || ends_with(path, "metallb-speaker"))
+	if (str_ends_with(path, "metallb/speaker") || str_ends_with(path, "metallb-speaker"))
 		return WORKLOAD_METALLB_SPEAKER;
 	return WORKLOAD_UNRELATED;
 }

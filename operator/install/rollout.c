@@ -16,13 +16,6 @@
 
 /* ---- pods ---- */
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t n = strlen(text), m = strlen(end);
-
-	return n >= m && strcmp(text + n - m, end) == 0;
-}
-
 static char *describe_waiting(struct json_object *container_spec, struct json_object *waiting)
 {
 	const char *reason = kube_json_str(waiting, "reason"),
@@ -43,7 +36,7 @@ static char *describe_waiting(struct json_object *container_spec, struct json_ob
 					 json_object_get_int(code));
 		return xstrdup("container is in CrashLoopBackOff");
 	}
-	if (ends_with(reason, "Error"))
+	if (str_ends_with(reason, "Error"))
 		return xasprintf("container failed to start (%s%s%s)", reason, *message ? ": " : "",
 				 message);
 	return xstrdup("pod is starting");
