@@ -44,6 +44,16 @@ bool labels_equal(const struct labels *a, const struct labels *b)
 	return true;
 }
 
+struct labels labels_copy(struct arena *a, const struct labels *l)
+{
+	struct kv *items = arena_calloc(a, l->n, sizeof(*items));
+
+	for (size_t i = 0; i < l->n; i++)
+		items[i] = (struct kv){arena_strdup(a, l->items[i].key),
+				       arena_strdup(a, l->items[i].value)};
+	return (struct labels){items, l->n};
+}
+
 static bool expr_matches(const struct selector_expr *e, const struct labels *labels)
 {
 	const char *value = labels_get(labels, e->key);

@@ -166,8 +166,6 @@ const struct api_object **build_sort_by_precedence(struct build *b, const void *
 
 /* Returns a copy of `s` allocated in `a`, or a static "" if `s` is empty. */
 const char *copy_str(struct arena *a, const char *s);
-/* Returns a deep copy of the labels, allocated in `a`. */
-struct labels copy_labels(struct arena *a, const struct labels *l);
 /* Returns a deep copy of the selectors, allocated in `a`. */
 struct selectors copy_selectors(struct arena *a, const struct selectors *s);
 

@@ -12,16 +12,6 @@ const char *copy_str(struct arena *a, const char *s)
 	return *s ? arena_strdup(a, s) : "";
 }
 
-struct labels copy_labels(struct arena *a, const struct labels *l)
-{
-	struct kv *items = arena_calloc(a, l->n, sizeof(*items));
-
-	for (size_t i = 0; i < l->n; i++)
-		items[i] =
-			(struct kv){copy_str(a, l->items[i].key), copy_str(a, l->items[i].value)};
-	return (struct labels){items, l->n};
-}
-
 static struct selector copy_selector(struct arena *a, const struct selector *s)
 {
 	struct selector_expr *exprs = arena_calloc(a, s->n_exprs, sizeof(*exprs));
@@ -33,7 +23,7 @@ static struct selector copy_selector(struct arena *a, const struct selector *s)
 			.op = s->exprs[i].op,
 			.values = strs_copy(a, &s->exprs[i].values),
 		};
-	return (struct selector){copy_labels(a, &s->match_labels), exprs, s->n_exprs};
+	return (struct selector){labels_copy(a, &s->match_labels), exprs, s->n_exprs};
 }
 
 struct selectors copy_selectors(struct arena *a, const struct selectors *s)

@@ -77,7 +77,7 @@ static bool build_pool(struct build *b, struct pool_build *w)
 
 	*w->out = (struct config_pool){
 		.name = copy_str(b->arena, p->obj.meta.name),
-		.labels = copy_labels(b->arena, &p->obj.meta.labels),
+		.labels = labels_copy(b->arena, &p->obj.meta.labels),
 		.auto_assign = p->auto_assign,
 		.avoid_buggy_ips = p->avoid_buggy_ips,
 	};

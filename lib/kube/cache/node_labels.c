@@ -55,17 +55,6 @@ static const struct labels *labels_find(const struct node_labels *l, const char 
 	return found;
 }
 
-static void labels_copy(struct node *node, const struct labels *from)
-{
-	struct arena *a = node->obj.arena;
-	struct kv *items = arena_calloc(a, from->n, sizeof(*items));
-
-	for (size_t i = 0; i < from->n; i++)
-		items[i] = (struct kv){arena_strdup(a, from->items[i].key),
-				       arena_strdup(a, from->items[i].value)};
-	node->obj.meta.labels = (struct labels){items, from->n};
-}
-
 void node_labels_set(const struct node_labels *l, struct node *node, const struct node *before)
 {
 	bool all;
@@ -74,7 +63,7 @@ void node_labels_set(const struct node_labels *l, struct node *node, const struc
 	if (!labels && !all && before)
 		labels = &before->obj.meta.labels;
 	if (labels)
-		labels_copy(node, labels);
+		node->obj.meta.labels = labels_copy(node->obj.arena, labels);
 }
 
 struct node *node_labels_refresh(const struct node_labels *l, const struct node *node)
@@ -100,6 +89,6 @@ struct node *node_labels_refresh(const struct node_labels *l, const struct node 
 	out->addresses = strs_copy(a, &node->addresses);
 	out->pod_cidrs = strs_copy(a, &node->pod_cidrs);
 	if (labels)
-		labels_copy(out, labels);
+		out->obj.meta.labels = labels_copy(a, labels);
 	return out;
 }
