@@ -97,9 +97,7 @@ static const char *image_in(struct json_object *pod_spec, const char *container)
 
 const char *install_image_of(struct json_object *workload, const char *container)
 {
-	struct json_object *template = kube_json_get(kube_json_get(workload, "spec"), "template");
-
-	return image_in(kube_json_get(template, "spec"), container);
+	return image_in(render_pod_spec(workload), container);
 }
 
 /* ---- building API requests ---- */

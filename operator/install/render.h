@@ -141,5 +141,7 @@ void render_replace(const struct render_object *desired, struct json_object *liv
 bool render_is_unmanaged(struct json_object *live);
 /* Returns metadata.annotations[key] (borrowed), or "" if it is absent. */
 const char *render_annotation(struct json_object *o, const char *key);
+/* Returns the borrowed spec.template.spec of a Deployment or DaemonSet, or NULL. */
+struct json_object *render_pod_spec(struct json_object *workload);
 
 #endif

@@ -29,16 +29,11 @@ static const struct field {
 	{"tolerations", offsetof(struct metallb, controller_tolerations), false},
 };
 
-static struct json_object *pod_spec(struct json_object *deployment)
-{
-	return kube_json_get(kube_json_get(kube_json_get(deployment, "spec"), "template"), "spec");
-}
-
 /* Returns the pod spec or container that holds the field, or NULL if the container is missing. */
 static struct json_object *parent_of(const struct field *f, struct json_object *live,
 				     const char *container)
 {
-	struct json_object *spec = pod_spec(live);
+	struct json_object *spec = render_pod_spec(live);
 
 	return f->of_container ? json_find(kube_json_get(spec, "containers"), "name", container)
 			       : spec;
@@ -63,7 +58,7 @@ static struct json_object *original_selector(struct json_object *live)
 	struct json_object *selector;
 
 	if (!json_object_object_get_ex(before, NODE_SELECTOR, &selector))
-		selector = kube_json_get(pod_spec(live), NODE_SELECTOR);
+		selector = kube_json_get(render_pod_spec(live), NODE_SELECTOR);
 	return json_object_is_type(selector, json_type_object) ? json_object_get(selector) : NULL;
 }
 
@@ -193,7 +188,7 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 
 static size_t index_of(struct json_object *live, const char *container)
 {
-	struct json_object *list = kube_json_get(pod_spec(live), "containers");
+	struct json_object *list = kube_json_get(render_pod_spec(live), "containers");
 	size_t i = 0;
 
 	while (strcmp(kube_json_str(json_object_array_get_idx(list, i), "name"), container) != 0)

@@ -13,6 +13,11 @@ const char *render_annotation(struct json_object *o, const char *key)
 	return kube_json_str(kube_json_get(kube_json_get(o, "metadata"), "annotations"), key);
 }
 
+struct json_object *render_pod_spec(struct json_object *workload)
+{
+	return kube_json_get(json_at(workload, "spec", "template"), "spec");
+}
+
 bool render_is_unmanaged(struct json_object *live)
 {
 	return strcmp(render_annotation(live, RENDER_UNMANAGED), "true") == 0;

@@ -131,15 +131,10 @@ static int64_t number(struct json_object *o, const char *name)
 	return json_object_is_type(v, json_type_int) ? json_object_get_int64(v) : 0;
 }
 
-static struct json_object *pod_spec(struct json_object *daemonset)
-{
-	return kube_json_get(kube_json_get(kube_json_get(daemonset, "spec"), "template"), "spec");
-}
-
 bool daemonset_uses_frrk8s(struct json_object *daemonset)
 {
-	struct json_object *container_spec =
-		json_find(kube_json_get(pod_spec(daemonset), "containers"), "name", RENDER_SPEAKER);
+	struct json_object *container_spec = json_find(
+		kube_json_get(render_pod_spec(daemonset), "containers"), "name", RENDER_SPEAKER);
 	json_object *var =
 		json_find(kube_json_get(container_spec, "env"), "name", "METALLB_BGP_TYPE");
 
