@@ -56,7 +56,7 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	if (!json_object_is_type(json, json_type_object))
 		return decode_fail_type(d, json, "an object");
 	if (!node)
-		node = kube_json_get(kube_json_get(json, "topology"), LABEL_HOSTNAME);
+		node = json_at(json, "topology", LABEL_HOSTNAME);
 	ep.node_name = node_name_of(d, node);
 	if (!ep.node_name)
 		return false;

@@ -44,7 +44,7 @@ static int review_end(struct metrics_auth *a, const struct metrics_review *revie
 
 static bool status_is_true(struct json_object *reply, const char *name)
 {
-	struct json_object *v = kube_json_get(kube_json_get(reply, "status"), name);
+	struct json_object *v = json_at(reply, "status", name);
 
 	return json_object_is_type(v, json_type_boolean) && json_object_get_boolean(v);
 }
@@ -73,7 +73,7 @@ int metrics_auth_token_reviewed(struct metrics_auth *a, const struct metrics_rev
 		return review_end(a, review, UNAVAILABLE, now);
 	if (!status_is_true(reply, "authenticated"))
 		return review_end(a, review, 401, now);
-	access_review_format(kube_json_get(kube_json_get(reply, "status"), "user"), body);
+	access_review_format(json_at(reply, "status", "user"), body);
 	return METRICS_AUTH_PENDING;
 }
 

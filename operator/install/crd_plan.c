@@ -25,12 +25,12 @@ static struct json_object *copy_of(struct json_object *o)
 
 static struct json_object *versions_of(struct json_object *crd)
 {
-	return kube_json_get(kube_json_get(crd, "spec"), "versions");
+	return json_at(crd, "spec", "versions");
 }
 
 static struct json_object *schema_of(struct json_object *version)
 {
-	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
+	return json_at(version, "schema", "openAPIV3Schema");
 }
 
 static bool contains(struct json_object *list, struct json_object *value)
@@ -91,7 +91,7 @@ static bool widen(struct json_object *to, struct json_object *from)
 		return added;
 	json_object_object_foreach(fields, name, field)
 	{
-		struct json_object *known = kube_json_get(kube_json_get(to, "properties"), name);
+		struct json_object *known = json_at(to, "properties", name);
 
 		if (!known)
 			json_set(json_child(to, "properties", "{}"), "{%s:%p}", name,
@@ -118,7 +118,7 @@ static bool has_more(struct json_object *crd, struct json_object *other)
 
 static bool is_stored(struct json_object *live, const char *version)
 {
-	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
+	struct json_object *stored = json_at(live, "status", "storedVersions");
 
 	for (size_t i = 0; i < json_length(stored); i++)
 		if (strcmp(json_object_get_string(json_object_array_get_idx(stored, i)), version) ==
@@ -152,7 +152,7 @@ enum crd_action crd_plan(struct json_object *live, struct json_object *desired_j
 			 struct json_object **update)
 {
 	_cleanup_(json_putp) struct json_object *o = NULL;
-	struct json_object *names = kube_json_get(kube_json_get(desired_json, "spec"), "names");
+	struct json_object *names = json_at(desired_json, "spec", "names");
 	struct json_object *spec;
 
 	if (has_more(live, desired_json) && !has_more(desired_json, live))

@@ -436,8 +436,7 @@ static void add_monitors(struct rendered_objects *out, enum render_monitors whic
 			add(out, &render_pod_monitors, ns, owner, render_manifest(pods));
 		} else if (which == MONITORS_SERVICE) {
 			struct json_object *s = render_manifest(service);
-			struct json_object *ports =
-				kube_json_get(kube_json_get(s, "spec"), "ports");
+			struct json_object *ports = json_at(s, "spec", "ports");
 
 			if (strcmp(names[i], RENDER_SPEAKER) == 0)
 				json_set(json_object_array_get_idx(ports, 0), "{'port':%jd}", port);

@@ -10,7 +10,7 @@
 
 const char *render_annotation(struct json_object *o, const char *key)
 {
-	return kube_json_str(kube_json_get(kube_json_get(o, "metadata"), "annotations"), key);
+	return kube_json_str(json_at(o, "metadata", "annotations"), key);
 }
 
 struct json_object *render_pod_spec(struct json_object *workload)

@@ -20,8 +20,7 @@ static char *describe_waiting(struct json_object *container_spec, struct json_ob
 {
 	const char *reason = kube_json_str(waiting, "reason"),
 		   *message = kube_json_str(waiting, "message");
-	struct json_object *last =
-		kube_json_get(kube_json_get(container_spec, "lastState"), "terminated");
+	struct json_object *last = json_at(container_spec, "lastState", "terminated");
 
 	if (strstr(reason, "ImagePull") || strstr(reason, "InvalidImage") ||
 	    strstr(reason, "ErrImage"))
@@ -85,7 +84,7 @@ char *pod_not_ready_reason(struct json_object *pod)
 const char *pod_target_node(struct json_object *pod)
 {
 	struct json_object *spec = kube_json_get(pod, "spec");
-	struct json_object *o = kube_json_get(kube_json_get(spec, "affinity"), "nodeAffinity");
+	struct json_object *o = json_at(spec, "affinity", "nodeAffinity");
 
 	if (*kube_json_str(spec, "nodeName"))
 		return kube_json_str(spec, "nodeName");

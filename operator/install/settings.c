@@ -26,7 +26,7 @@ static void *decode(struct json_object *o, struct err *err)
 
 	s->metallb = (struct metallb *)(void *)decoded;
 	s->name = xstrdup(kube_meta_str(o, "name"));
-	s->has_image = *kube_json_str(kube_json_get(o, "spec"), "image");
+	s->has_image = *json_str_at(o, "spec", "image");
 	return s;
 }
 

@@ -200,7 +200,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 	(void)verb;
 	if (!result->ok)
 		return;
-	const char *node = kube_json_str(kube_json_get(result->body, "spec"), "nodeName");
+	const char *node = json_str_at(result->body, "spec", "nodeName");
 	_cleanup_free_ char *message = xasprintf(
 		"marked the pod as not ready: a majority of the speakers cannot reach node %s",
 		node);
@@ -216,8 +216,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 
 static void *decode_report(struct json_object *json, struct err *err)
 {
-	struct json_object *annotations =
-		kube_json_get(kube_json_get(json, "metadata"), "annotations");
+	struct json_object *annotations = json_at(json, "metadata", "annotations");
 
 	err->msg[0] = '\0';
 	if (!kube_json_get(annotations, DOWN_REPORT_ANNOTATION))

@@ -115,7 +115,7 @@ void down_node_pod_changed(struct down_node *node, const struct pod *before,
 
 void down_node_lease_changed(struct down_node *node, struct json_object *lease)
 {
-	const char *renewed = kube_json_str(kube_json_get(lease, "spec"), "renewTime");
+	const char *renewed = json_str_at(lease, "spec", "renewTime");
 
 	if (!clock_parse_rfc3339(renewed, &node->lease_renewed))
 		node->lease_renewed = USEC_NEVER;

@@ -24,7 +24,7 @@ struct gossip_keys gossip_keys_current(struct json_object *secret)
 {
 	struct gossip_keys keys = {0};
 
-	add(&keys, kube_json_str(kube_json_get(secret, "data"), "secretkey"));
+	add(&keys, json_str_at(secret, "data", "secretkey"));
 	return keys;
 }
 
@@ -35,7 +35,7 @@ struct gossip_keys gossip_keys_ring(struct json_object *secret)
 
 	for (int i = 1; i <= GOSSIP_KEYS_MAX; i++) {
 		snprintf(name, sizeof(name), "key%d", i);
-		add(&keys, kube_json_str(kube_json_get(secret, "data"), name));
+		add(&keys, json_str_at(secret, "data", name));
 	}
 	return keys;
 }

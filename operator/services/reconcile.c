@@ -55,10 +55,8 @@ static bool is_relevant(struct json_object *json)
 	struct json_object *status = kube_json_get(json, "status");
 	struct json_object *meta = kube_json_get(json, "metadata");
 
-	return kube_json_get(kube_json_get(status, "loadBalancer"), "ingress") ||
-	       kube_json_get(kube_json_get(json, "spec"), "externalIPs") ||
-	       kube_json_get(kube_json_get(meta, "annotations"), ANNOTATION_FROM_POOL) ||
-	       writes_find_condition(json);
+	return json_at(status, "loadBalancer", "ingress") || json_at(json, "spec", "externalIPs") ||
+	       json_at(meta, "annotations", ANNOTATION_FROM_POOL) || writes_find_condition(json);
 }
 
 /*
@@ -67,7 +65,7 @@ static bool is_relevant(struct json_object *json)
  */
 static void *decode_service(struct json_object *json, struct err *err)
 {
-	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
+	const char *type = json_str_at(json, "spec", "type");
 
 	err->msg[0] = '\0';
 	return strcmp(type, "LoadBalancer") == 0 || is_relevant(json)

@@ -31,7 +31,7 @@ struct webhook_store {
 
 static size_t read_ips(struct json_object *o, struct ip ips[SERVICE_IPS_MAX])
 {
-	struct json_object *balancer = kube_json_get(kube_json_get(o, "status"), "loadBalancer");
+	struct json_object *balancer = json_at(o, "status", "loadBalancer");
 	struct json_object *list = kube_json_get(balancer, "ingress");
 	size_t n = 0;
 

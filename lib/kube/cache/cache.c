@@ -91,14 +91,14 @@ static const struct kube_source sources[API_KIND_COUNT][3] = {
  */
 static struct json_object *metadata_of_row(struct json_object *row, struct json_object *status)
 {
-	struct json_object *metadata = kube_json_get(kube_json_get(row, "object"), "metadata");
+	struct json_object *metadata = json_at(row, "object", "metadata");
 	struct json_object *name;
 	char version[20];
 	uint64_t hash;
 
 	if (metadata)
 		return json_object_get(metadata);
-	name = kube_json_get(kube_json_get(row, "cells"), "Name");
+	name = json_at(row, "cells", "Name");
 	hash = hash_text(HASH_START,
 			 json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
 	snprintf(version, sizeof(version), "%" PRIx64, hash);
@@ -169,7 +169,7 @@ const char *const cache_load_balancer_prefilter[] = {"LoadBalancer", NULL};
 
 void *cache_decode_load_balancer(struct json_object *json, struct err *err)
 {
-	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
+	const char *type = json_str_at(json, "spec", "type");
 
 	err->msg[0] = '\0';
 	return strcmp(type, "LoadBalancer") == 0 ? api_decode(API_SERVICE, json, err) : NULL;
