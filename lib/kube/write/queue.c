@@ -25,7 +25,7 @@ struct kube_queue {
 	struct table items; /* key -> struct item */
 	struct list ready;
 	struct deadlines delayed;
-	size_t n_ready, n_active;
+	size_t n_active;
 	usec_t base, max;
 	const struct random_source *random;
 };
@@ -96,7 +96,6 @@ static void make_due(struct kube_queue *q, struct item *item)
 	} else if (!item->is_ready) {
 		list_add_tail(&q->ready, &item->ready);
 		item->is_ready = true;
-		q->n_ready++;
 	}
 }
 
@@ -159,7 +158,6 @@ bool kube_queue_pop(struct kube_queue *q, usec_t now, const char **key)
 	list_del(&item->ready);
 	item->is_ready = false;
 	item->active = true;
-	q->n_ready--;
 	q->n_active++;
 	*key = item->key;
 	return true;
@@ -181,7 +179,7 @@ void kube_queue_done(struct kube_queue *q, const char *key)
 
 usec_t kube_queue_deadline(const struct kube_queue *q)
 {
-	if (q->n_ready > 0)
+	if (!list_is_empty(&q->ready))
 		return 0;
 	return q->delayed.n > 0 ? deadlines_first(&q->delayed)->due : USEC_NEVER;
 }
