@@ -18,6 +18,7 @@ static inline bool str_eq(const char *a, const char *b)
 	return strcmp(a ? a : "", b ? b : "") == 0;
 }
 
+/* Reports whether `s` has the suffix `end`. Neither may be NULL. */
 bool str_ends_with(const char *s, const char *end);
 
 struct strs {
