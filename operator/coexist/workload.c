@@ -113,3 +113,10 @@ bool pods_include_metallb_speaker(struct json_object *pods)
 			return true;
 	return false;
 }
+
+enum workload_kind workload_kind_of(struct json_object *workload)
+{
+	const char *image;
+
+	return workload_classify(workload, &image);
+}

@@ -24,4 +24,7 @@ enum workload_kind workload_classify(struct json_object *workload, const char **
 /* Reports whether a PodList contains one of MetalLB's speakers. */
 bool pods_include_metallb_speaker(struct json_object *pods);
 
+/* Like workload_classify(), without the image. */
+enum workload_kind workload_kind_of(struct json_object *workload);
+
 #endif

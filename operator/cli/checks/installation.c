@@ -109,14 +109,12 @@ static bool is_explained(const struct checker *ck, json_object *pod)
 /* Reports the NotReady nodes that have metallb-c pods. */
 static void report_nodes(struct checker *ck)
 {
-	const char *image;
-
 	json_for_each (ck->f->results[FACT_PODS].value, pod) {
 		const char *node = pod_target_node(pod);
 
 		if (!is_on_unready_node(ck, pod) ||
 		    reported_health_has_finding(health_of(ck, pod)) ||
-		    workload_classify(pod, &image) == WORKLOAD_UNRELATED)
+		    workload_kind_of(pod) == WORKLOAD_UNRELATED)
 			continue;
 		check_report_on(ck, ABOUT(.node = node, .label = kube_meta_str(pod, "name")), BAD,
 				NULL, "node %s is not Ready; affected pods: {}", node);
@@ -126,9 +124,7 @@ static void report_nodes(struct checker *ck)
 
 static bool is_pod_of(json_object *pod, json_object *workload)
 {
-	const char *image;
-
-	return workload_classify(pod, &image) == workload_classify(workload, &image) &&
+	return workload_kind_of(pod) == workload_kind_of(workload) &&
 	       strcmp(workload_component(pod), workload_component(workload)) == 0;
 }
 
@@ -155,8 +151,8 @@ static bool has_terminated(json_object *pod)
  */
 static int64_t report_pods(struct checker *ck, json_object *workload, bool covered)
 {
-	const char *image, *message;
-	enum workload_kind kind = workload_classify(workload, &image);
+	const char *message;
+	enum workload_kind kind = workload_kind_of(workload);
 	bool is_speaker = kind == WORKLOAD_OUR_SPEAKER || kind == WORKLOAD_METALLB_SPEAKER;
 	int64_t n = 0, named = 0;
 
@@ -307,10 +303,8 @@ static void check_canary_rollout(struct checker *ck, json_object *o)
 /* Returns the namespace of any Deployment of our operator, or NULL. */
 static const char *find_operator_namespace(const struct facts *f)
 {
-	const char *image;
-
 	json_for_each (f->results[FACT_DEPLOYMENTS].value, item)
-		if (workload_classify(item, &image) == WORKLOAD_OUR_OPERATOR)
+		if (workload_kind_of(item) == WORKLOAD_OUR_OPERATOR)
 			return kube_meta_str(item, "namespace");
 	return NULL;
 }
@@ -454,10 +448,8 @@ void check_rollout(struct checker *ck)
 /* Returns whether an operator pod is about to acquire the Lease that was released `age` ago. */
 static bool has_successor(const struct facts *f, usec_t age)
 {
-	const char *image;
-
 	json_for_each (f->results[FACT_PODS].value, pod) {
-		if (workload_classify(pod, &image) != WORKLOAD_OUR_OPERATOR ||
+		if (workload_kind_of(pod) != WORKLOAD_OUR_OPERATOR ||
 		    workload_is_webhook_server(f, pod) || *kube_meta_str(pod, "deletionTimestamp"))
 			continue;
 		if ((age < HANDOVER_TIME && json_true_condition(pod, "Ready")) ||

@@ -359,13 +359,11 @@ static bool has_facts(struct checker *ck)
  */
 bool check_has_two_operators(const struct facts *f)
 {
-	const char *image;
-
 	if (!workload_find_metallb_operator(f))
 		return false;
 	json_for_each (f->results[FACT_DEPLOYMENTS].value, o)
 		if (workload_is_webhook_server(f, o) &&
-		    workload_classify(o, &image) != WORKLOAD_METALLB_CONTROLLER)
+		    workload_kind_of(o) != WORKLOAD_METALLB_CONTROLLER)
 			return true;
 	return workload_find_ours(f, FACT_DEPLOYMENTS) || workload_find_ours(f, FACT_DAEMONSETS);
 }

@@ -274,9 +274,9 @@ static void check_container(const struct source *s, json_object *container)
 {
 	_cleanup_(json_putp) json_object *alone =
 		json_new("{'spec':{'containers':[%p]}}", json_object_get(container));
-	const char *name = kube_json_str(container, "name"), *image;
+	const char *name = kube_json_str(container, "name");
 
-	if (workload_classify(alone, &image) == WORKLOAD_UNRELATED) {
+	if (workload_kind_of(alone) == WORKLOAD_UNRELATED) {
 		/* The speaker's own BGP implementation replaces FRR's containers. */
 		if (!words_contain("frr frr-metrics reloader cp-frr-files cp-metrics cp-reloader",
 				   name))

@@ -68,12 +68,12 @@ static void check_enabled(struct checker *ck, json_object *daemonset)
 static void check_replicas(struct checker *ck)
 {
 	json_object *deployment = workload_find_ours(ck->f, FACT_DEPLOYMENTS);
-	const char *image, *only = NULL;
+	const char *only = NULL;
 
 	json_for_each (ck->f->results[FACT_PODS].value, pod) {
 		const char *node = json_str_at(pod, "spec", "nodeName");
 
-		if (workload_classify(pod, &image) != WORKLOAD_OUR_OPERATOR ||
+		if (workload_kind_of(pod) != WORKLOAD_OUR_OPERATOR ||
 		    strcmp(workload_component(pod), workload_component(deployment)) != 0 ||
 		    !json_true_condition(pod, "Ready"))
 			continue;

@@ -21,13 +21,13 @@
  */
 static size_t find_controllers(struct api_client *c, const char *scope, struct buf *names)
 {
-	const char *image, *last = "";
+	const char *last = "";
 	size_t n = 0;
 
 	if (!api_client_list(c, &kube_deployments, scope, NULL))
 		return 0;
 	json_for_each (c->body, o) {
-		enum workload_kind kind = workload_classify(o, &image);
+		enum workload_kind kind = workload_kind_of(o);
 		const char *ns = kube_meta_str(o, "namespace");
 
 		if ((kind != WORKLOAD_OUR_OPERATOR && kind != WORKLOAD_METALLB_CONTROLLER) ||

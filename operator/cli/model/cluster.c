@@ -95,8 +95,7 @@ static bool stops_rollout(const struct cluster *cl, json_object *pod)
 
 static bool is_ready_speaker(const struct cluster *cl, json_object *pod)
 {
-	const char *image;
-	enum workload_kind kind = workload_classify(pod, &image);
+	enum workload_kind kind = workload_kind_of(pod);
 
 	return (kind == WORKLOAD_OUR_SPEAKER || kind == WORKLOAD_METALLB_SPEAKER) &&
 	       (json_true_condition(pod, "Ready") || stops_rollout(cl, pod));

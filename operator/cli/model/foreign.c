@@ -31,14 +31,12 @@ static void add_frr_k8s(struct cluster *cl)
 
 void cluster_load_foreign(struct cluster *cl)
 {
-	const char *image;
-
 	if (workload_find_frr_k8s(cl->f) && cl->config->n_peers > 0)
 		add_frr_k8s(cl);
 	if (workload_find_metallb(cl->f, FACT_DAEMONSETS))
 		return;
 	json_for_each (cl->f->results[FACT_PODS].value, pod)
-		if (workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER)
+		if (workload_kind_of(pod) == WORKLOAD_METALLB_SPEAKER)
 			table_set(&cl->foreign, pod_target_node(pod), old_speaker);
 }
 

@@ -155,12 +155,11 @@ struct json_object *permissions_of_metallb_speakers(struct json_object *pods, co
 		const char *resource, *ns;
 	} lists[] = {{"namespaces", ""}, {"configmaps", ns}, {"secrets", ns}};
 	json_object *out = json_new("[]");
-	const char *image;
 
 	json_for_each (pods, pod) {
 		const char *account = json_str_at(pod, "spec", "serviceAccountName");
 
-		if (workload_classify(pod, &image) != WORKLOAD_METALLB_SPEAKER || !*account ||
+		if (workload_kind_of(pod) != WORKLOAD_METALLB_SPEAKER || !*account ||
 		    *kube_meta_str(pod, "deletionTimestamp") || json_find(out, "account", account))
 			continue;
 		for (size_t i = 0; i < ARRAY_SIZE(lists); i++)

@@ -48,12 +48,11 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 {
 	json_object *nodes = f->results[FACT_NODES].value, *pods = f->results[FACT_PODS].value;
 	bool has_all_nodes = json_count(nodes) > 0 && !json_flag(nodes, "truncated");
-	const char *image;
 
 	for (size_t i = 0; i < json_count(nodes); i++)
 		get_node(h, kube_meta_str(json_item(nodes, i), "name"))->node = json_item(nodes, i);
 	json_for_each (pods, pod) {
-		if (workload_classify(pod, &image) != WORKLOAD_OUR_SPEAKER)
+		if (workload_kind_of(pod) != WORKLOAD_OUR_SPEAKER)
 			continue;
 		struct reported_health *rh = get_node(h, pod_target_node(pod));
 

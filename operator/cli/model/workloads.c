@@ -17,11 +17,9 @@
 
 static json_object *find_workload(const struct facts *f, enum fact fact, enum workload_kind kind)
 {
-	const char *image;
-
 	json_for_each (f->results[fact].value, o) {
 		if (strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
-		    workload_classify(o, &image) == kind)
+		    workload_kind_of(o) == kind)
 			return o;
 	}
 	return NULL;
@@ -107,11 +105,8 @@ json_object *workload_find_bundled_frr_k8s(const struct facts *f, json_object *s
 
 json_object *pod_find_on_node(const struct facts *f, const char *node, enum workload_kind kind)
 {
-	const char *image;
-
 	json_for_each (f->results[FACT_PODS].value, pod)
-		if (strcmp(pod_target_node(pod), node) == 0 &&
-		    workload_classify(pod, &image) == kind)
+		if (strcmp(pod_target_node(pod), node) == 0 && workload_kind_of(pod) == kind)
 			return pod;
 	return NULL;
 }

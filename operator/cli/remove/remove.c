@@ -38,13 +38,12 @@ static bool find_remaining(struct api_client *c, const char *ns, struct remainin
 {
 	static const struct kube_list_options registration = {
 		.field_selector = "metadata.name=" WEBHOOK_CONFIGURATION};
-	const char *image;
 
 	if (!api_client_list(c, &kube_daemonsets, ns, NULL))
 		return false;
 	buf_clear(&r->speakers);
 	json_for_each (c->body, o) {
-		enum workload_kind kind = workload_classify(o, &image);
+		enum workload_kind kind = workload_kind_of(o);
 
 		if (kind == WORKLOAD_UNRELATED)
 			continue;
@@ -68,14 +67,13 @@ static bool find_remaining(struct api_client *c, const char *ns, struct remainin
 static bool find_installation(struct api_client *c, const char *ns, struct remaining *r)
 {
 	bool has_operator = false;
-	const char *image;
 
 	if (!*ns)
 		return err_set(&c->err, "the namespace is empty");
 	if (!api_client_list(c, &kube_deployments, ns, NULL))
 		return false;
 	json_for_each (c->body, o) {
-		if (workload_classify(o, &image) != WORKLOAD_OUR_OPERATOR)
+		if (workload_kind_of(o) != WORKLOAD_OUR_OPERATOR)
 			continue;
 		if (!workload_flag(o, "manage-speakers", true))
 			return err_set(&c->err,

@@ -79,9 +79,7 @@ static uint64_t count_updated(const struct snapshot *s)
 
 static bool is_installation(json_object *deployment)
 {
-	const char *image;
-
-	return workload_classify(deployment, &image) != WORKLOAD_UNRELATED ||
+	return workload_kind_of(deployment) != WORKLOAD_UNRELATED ||
 	       strcmp(workload_component(deployment), "webhook-server") == 0;
 }
 
@@ -207,13 +205,12 @@ static bool is_allocation_only(struct api_client *c, const char *ns)
  */
 static bool add_held_speakers(struct api_client *c, const char *ns, struct buf *state)
 {
-	const char *image;
 	size_t n = 0;
 
 	if (!api_client_list(c, &kube_pods, ns, &speakers))
 		return false;
 	json_for_each (c->body, pod)
-		n += workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER;
+		n += workload_kind_of(pod) == WORKLOAD_METALLB_SPEAKER;
 	if (n > 0)
 		buf_printf(state,
 			   "waiting for the held speakers to be released; MetalLB's speaker still "
@@ -243,10 +240,8 @@ static char *poll_leader(struct api_client *c, const char *ns, char **renew_time
 /* Returns the ready operator pod that is named `leader` or needs no Lease, or NULL. */
 static json_object *find_active_operator(const struct snapshot *s, const char *leader)
 {
-	const char *image;
-
 	json_for_each (s->pods, pod)
-		if (workload_classify(pod, &image) == WORKLOAD_OUR_OPERATOR &&
+		if (workload_kind_of(pod) == WORKLOAD_OUR_OPERATOR &&
 		    json_true_condition(pod, "Ready") &&
 		    !*kube_meta_str(pod, "deletionTimestamp") &&
 		    (strcmp(kube_meta_str(pod, "name"), leader) == 0 ||
