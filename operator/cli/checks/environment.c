@@ -66,8 +66,7 @@ static bool depends_on_owner(const struct cluster *cl, const struct cluster_serv
 /* Returns whether the node's kernel replies to ARP for the VIPs that kube-proxy has bound. */
 static bool lacks_strict_arp(const struct reported_health *rh)
 {
-	return !rh->outdated && json_find(kube_json_get(rh->report, "addressesInPools"),
-					  "interface", IPVS_INTERFACE);
+	return json_find(reported_health_get(rh, "addressesInPools"), "interface", IPVS_INTERFACE);
 }
 
 /* Returns a node that attracts the Service's clients with ARP replies and drops them, or NULL. */
@@ -399,7 +398,7 @@ void check_layer2_balance(struct checker *ck)
 	table_for_each (&ck->cluster->health.nodes, e) {
 		const struct reported_health *rh = e->value;
 
-		if (rh->outdated || !kube_json_get(rh->report, "imbalance"))
+		if (!reported_health_get(rh, "imbalance"))
 			continue;
 		check_report_on(ck, ABOUT(.node = rh->name), WARN,
 				"rebalance the VIPs; moving a VIP drops its open connections",

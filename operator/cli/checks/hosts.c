@@ -7,12 +7,6 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-/* Returns a list in the node's health report, or NULL if the report is missing or outdated. */
-static json_object *reported(const struct reported_health *rh, const char *list)
-{
-	return rh->outdated ? NULL : kube_json_get(rh->report, list);
-}
-
 /* ---- VIPs that are also configured on a node ---- */
 
 static void report_address(struct checker *ck, const struct reported_health *rh, json_object *item,
@@ -32,8 +26,8 @@ static void report_address(struct checker *ck, const struct reported_health *rh,
 		if (owner == rh)
 			return;
 		has_owner = true;
-		owner_has_it |=
-			json_find(reported(owner, "addressesInPools"), "address", vip) != NULL;
+		owner_has_it |= json_find(reported_health_get(owner, "addressesInPools"), "address",
+					  vip) != NULL;
 	}
 	if (!has_owner)
 		return;
@@ -59,7 +53,7 @@ void check_configured_vips(struct checker *ck)
 	table_for_each (&ck->cluster->health.nodes, e) {
 		const struct reported_health *rh = e->value;
 
-		json_for_each (reported(rh, "addressesInPools"), item) {
+		json_for_each (reported_health_get(rh, "addressesInPools"), item) {
 			const char *ip = kube_json_str(item, "address");
 			struct multimap_list services = cluster_sharers(ck->cluster, ip);
 
@@ -150,6 +144,6 @@ static void report_route(struct checker *ck, const char *node, json_object *item
 void check_link_down_routes(struct checker *ck)
 {
 	table_for_each (&ck->cluster->health.nodes, e)
-		json_for_each (reported(e->value, "linkDownRoutes"), item)
+		json_for_each (reported_health_get(e->value, "linkDownRoutes"), item)
 			report_route(ck, e->key, item);
 }

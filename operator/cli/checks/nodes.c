@@ -304,10 +304,7 @@ void check_pauses(struct checker *ck)
 	int longest_ms = 0;
 
 	table_for_each (&ck->cluster->health.nodes, e) {
-		const struct reported_health *rh = e->value;
-		json_object *peers = rh->outdated ? NULL : kube_json_get(rh->report, "peers");
-
-		json_for_each (peers, entry) {
+		json_for_each (reported_health_get(e->value, "peers"), entry) {
 			int ms = json_object_get_int(
 				kube_json_get(entry, "longestPauseMilliseconds"));
 
@@ -363,7 +360,7 @@ void check_rp_filter(struct checker *ck)
 	table_for_each (&ck->cluster->health.nodes, e) {
 		const struct reported_health *rh = e->value;
 
-		json_for_each (rh->outdated ? NULL : kube_json_get(rh->report, "rpFilter"), item)
+		json_for_each (reported_health_get(rh, "rpFilter"), item)
 			report_rp_filter(ck, rh->name, item);
 	}
 	if (ck->cluster->health.n_reports > 0)

@@ -257,6 +257,11 @@ json_object *cluster_health_vip_fault(const struct cluster_health *h, const stru
 	return NULL;
 }
 
+json_object *reported_health_get(const struct reported_health *rh, const char *name)
+{
+	return rh->outdated ? NULL : kube_json_get(rh->report, name);
+}
+
 bool reported_health_is_silent(const struct reported_health *rh)
 {
 	return is_silent(rh->entry) && !rh->partitioned && !rh->replacing;
@@ -266,7 +271,7 @@ const char *reported_health_checks(const struct reported_health *rh)
 {
 	if (rh->entry.faults & (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
 		return "failing";
-	const char *result = rh->outdated ? "" : json_str_at(rh->report, "checks", "result");
+	const char *result = kube_json_str(reported_health_get(rh, "checks"), "result");
 
 	if (strcmp(result, "Passing") == 0)
 		return "passing";

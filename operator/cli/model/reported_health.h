@@ -49,6 +49,8 @@ const struct reported_health *cluster_health_node(const struct cluster_health *h
 json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
 				      const char *reason);
 
+/* Returns a member of the node's health report, or NULL if the report is missing or outdated. */
+json_object *reported_health_get(const struct reported_health *rh, const char *name);
 /* Returns whether the node's speaker is dead or unreachable, although its pod may be Ready. */
 bool reported_health_is_silent(const struct reported_health *rh);
 /*

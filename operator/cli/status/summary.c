@@ -98,7 +98,7 @@ static json_object *sessions_json(const struct cluster *cl)
 
 static json_object *health_json(const struct reported_health *rh)
 {
-	const char *message = rh->outdated ? "" : json_str_at(rh->report, "checks", "message");
+	const char *message = kube_json_str(reported_health_get(rh, "checks"), "message");
 	_cleanup_(buf_fini) struct buf cause = {0};
 
 	if (rh->failed || rh->entry.state != NODE_UP)
