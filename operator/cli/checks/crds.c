@@ -85,8 +85,7 @@ void check_crds(struct checker *ck)
 
 	if (!installed)
 		return;
-	for (size_t i = 0; i < n; i++) {
-		json_object *expected = json_item(ck->f->crds, i);
+	json_for_each (ck->f->crds, expected) {
 		const char *name = kube_meta_str(expected, "name");
 		_cleanup_(buf_fini) struct buf why = {0};
 

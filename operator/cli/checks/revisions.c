@@ -5,7 +5,6 @@
  * Revisions have no order, so the current one is inferred: it has all of its objects.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "metallb/revision.h"
 #include "metallb/xalloc.h"
@@ -20,9 +19,7 @@ struct revision {
 /* Helm never deletes such an object. An adopted one outlives a rollback by design. */
 static bool is_kept(const struct api_object *o)
 {
-	const char *policy = labels_get(&o->meta.annotations, "helm.sh/resource-policy");
-
-	return policy && strcmp(policy, "keep") == 0;
+	return str_eq(labels_get(&o->meta.annotations, "helm.sh/resource-policy"), "keep");
 }
 
 /* Returns the *n objects that the chart rendered, in the cluster's arena. */

@@ -79,10 +79,8 @@ static char *new_name(struct legacy_conversion *c, const char *kind, const char 
 			i == 1 ? xstrdup(wanted) : name_format(SUBDOMAIN_MAX, "%s-%u", wanted, i);
 		_cleanup_free_ char *key = xasprintf("%s/%s", kind, name);
 
-		if (!table_find(&c->used_names, key)) {
-			table_set(&c->used_names, key, c);
+		if (!table_set(&c->used_names, key, c))
 			return name;
-		}
 		free(name);
 	}
 }

@@ -142,9 +142,7 @@ static bool sends_nothing(const struct cluster *cl, const struct service *svc,
 
 static bool is_ours(const struct service *svc, const char *class)
 {
-	const char *own = svc->load_balancer_class ? svc->load_balancer_class : "";
-
-	return strcmp(svc->type, "LoadBalancer") == 0 && strcmp(own, class) == 0;
+	return strcmp(svc->type, "LoadBalancer") == 0 && str_eq(svc->load_balancer_class, class);
 }
 
 static int service_cmp(const void *pa, const void *pb)

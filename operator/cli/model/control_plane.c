@@ -9,10 +9,9 @@
 /* Returns the item of `list` with the same `key` as `like`, creating it if necessary. */
 static json_object *find_or_add(json_object *list, const char *key, json_object *like)
 {
-	json_for_each (list, item)
-		if (json_is(item, key, kube_json_str(like, key)))
-			return item;
-	return json_append(list, "{%s:%s}", key, kube_json_str(like, key));
+	const char *value = kube_json_str(like, key);
+
+	return json_find(list, key, value) ?: json_append(list, "{%s:%s}", key, value);
 }
 
 static void add_owner(json_object *vip, const char *name)

@@ -135,7 +135,7 @@ static void source_follow(struct fact_watch_source *s)
 	const char *ns = s->source->find_ns ? s->source->find_ns(&s->w->facts) : NULL;
 	struct fact_result *res = &s->w->facts.results[s->fact];
 
-	if (strcmp(ns ?: "", s->found_ns ?: "") == 0)
+	if (str_eq(ns, s->found_ns))
 		return;
 	s->informer = kube_informer_free(s->informer);
 	free(s->found_ns);

@@ -206,10 +206,9 @@ bool facts_operator_manages_speakers(const struct facts *f)
 
 const char *workload_component(json_object *o)
 {
-	json_object *template = json_at(o, "spec", "template");
-	json_object *meta = kube_json_get(template ? template : o, "metadata");
+	json_object *pod = json_at(o, "spec", "template") ?: o;
 
-	return kube_json_str(kube_json_get(meta, "labels"), "component");
+	return kube_json_str(json_at(pod, "metadata", "labels"), "component");
 }
 
 /*

@@ -192,10 +192,8 @@ static int run(const struct cli_options *opt, char *const *paths, size_t n, bool
 	installation.results[FACT_DAEMONSETS] = facts.results[FACT_DAEMONSETS];
 	installation.results[FACT_METALLBS] = facts.results[FACT_METALLBS];
 	docs_init(&docs, f);
-	if (!ok || !docs_load_and_apply(&docs, f, opt, paths, n, &err)) {
-		terminal_fail(err.msg);
-		return 2;
-	}
+	if (!ok || !docs_load_and_apply(&docs, f, opt, paths, n, &err))
+		return terminal_fail(err.msg);
 	if (current && opt->cluster)
 		history_load(f, opt, history);
 	docs.history = history;

@@ -94,10 +94,7 @@ void plan_print_return_paths(const struct prediction *p)
 
 bool plan_has_errors(json_object *findings)
 {
-	json_for_each (findings, f)
-		if (json_is(f, "severity", "error"))
-			return true;
-	return false;
+	return json_find(findings, "severity", "error");
 }
 
 void plan_print_findings(FILE *to, json_object *list, bool notes)

@@ -6,6 +6,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/output/words.h"
 
 /* A VIP that has no owner for this long gets a history entry. */
 #define GAP_MAX     (1 * USEC_PER_SEC)
@@ -174,22 +175,17 @@ static void load_from_events(struct move_history *m, const struct cluster *cl)
 
 /* ---- Services ---- */
 
-static char *nodes_of(const struct cluster_service *service)
+static char *nodes_of(const struct cluster_service *service, struct arena *a)
 {
-	const char **names = xcalloc(service->n_announcements + 1, sizeof(*names));
-	struct buf out = {0};
+	const char **names = arena_calloc(a, service->n_announcements + 1, sizeof(*names));
 	size_t n = 0;
 
 	for (size_t i = 0; i < service->n_announcements; i++)
 		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)
 			names[n++] = service->announcements[i].status->node;
-	if (n > 1)
-		qsort(names, n, sizeof(*names), strs_item_cmp);
-	for (size_t i = 0; i < n; i++)
-		if (i == 0 || strcmp(names[i], names[i - 1]) != 0)
-			buf_printf(&out, "%s%s", i ? ", " : "", names[i]);
-	free(names);
-	return buf_steal(&out);
+	struct strs sorted = strs_sorted(a, &(struct strs){names, n});
+
+	return words_join(sorted.items, sorted.n);
 }
 
 /* Records that a Service has had no owner for GAP_MAX. Shorter gaps are a normal part of a move. */
@@ -218,7 +214,7 @@ static void update_service(struct move_history *m, struct cluster *cl,
 			   const struct cluster_service *service)
 {
 	const struct meta *meta = &service->svc->obj.meta;
-	_cleanup_free_ char *nodes = nodes_of(service);
+	_cleanup_free_ char *nodes = nodes_of(service, cl->arena);
 	_cleanup_(buf_fini) struct buf why = {0};
 	struct ownership *own = table_ensure(&m->owners, service->key, sizeof(*own));
 	bool records = m->initialized && !own->is_explained;

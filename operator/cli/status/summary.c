@@ -45,7 +45,7 @@ static const char *version_of(const struct cluster *cl)
 {
 	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS);
 
-	return kube_json_str(json_at(daemonset, "metadata", "annotations"), RENDER_VERSION);
+	return render_annotation(daemonset, RENDER_VERSION);
 }
 
 static json_object *pools_json(const struct cluster *cl)
@@ -59,15 +59,13 @@ static json_object *pools_json(const struct cluster *cl)
 	json_object *from = cl->f->results[FACT_POOLS].value, *list = json_new("[]");
 
 	json_for_each (from, pool) {
-		json_object *o;
-
 		if (!kube_json_get(pool, "status"))
 			continue; /* the operator has not written the status yet */
-		o = json_new("{'name':%s}", kube_meta_str(pool, "name"));
+		json_object *o = json_append(list, "{'name':%s}", kube_meta_str(pool, "name"));
+
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
 			json_set(o, "{%s:%jd}", counts[k].key,
 				 json_int_at(pool, "status", counts[k].field));
-		json_append(list, "%p", o);
 	}
 	return list;
 }

@@ -304,8 +304,7 @@ static void describe_peers(const struct table *peers, struct buf *out)
 		names[n++] = e->key;
 	qsort(names, n, sizeof(*names), strs_item_cmp);
 	buf_add_str(out, n == 1 ? "BGP peer " : "BGP peers ");
-	for (size_t i = 0; i < n; i++)
-		buf_printf(out, "%s%s", i ? ", " : "", names[i]);
+	words_add(out, names, n);
 }
 
 /* Appends a summary such as "3 nodes to BGP peer tor". Returns the oldest announcement, or NULL. */

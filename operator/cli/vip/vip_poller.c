@@ -79,9 +79,9 @@ static void request_status(struct vip_poller *p, json_object *pod)
 	_cleanup_(buf_fini) struct buf path = {0};
 
 	r->poller = p;
-	r->report = json_new("{'node':%s, 'reserved':%s}", kube_json_str(spec, "nodeName"),
-			     kube_json_str(annotations, CONTROL_PLANE_ANNOTATION));
-	json_append(kube_json_get(p->round, "reports"), "%p", r->report);
+	r->report = json_append(kube_json_get(p->round, "reports"), "{'node':%s, 'reserved':%s}",
+				kube_json_str(spec, "nodeName"),
+				kube_json_str(annotations, CONTROL_PLANE_ANNOTATION));
 	kube_path(&ref, &path);
 	buf_printf(&path, ":%d/proxy/status",
 		   json_object_get_int(kube_json_get(port, "containerPort")));
