@@ -44,7 +44,7 @@ static void load_legacy_config(struct migration *m)
 
 	if (!*text || json_count(m->ck->f->results[FACT_POOLS].value) > 0)
 		return;
-	json_object *items = json_new("[]"), *notes = json_new("[]");
+	_cleanup_(json_putp) json_object *items = json_new("[]"), *notes = json_new("[]");
 
 	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err)) {
 		check_report(
@@ -60,8 +60,6 @@ static void load_legacy_config(struct migration *m)
 		check_report(m->ck, WARN, NULL, "%s", json_object_get_string(note));
 	json_for_each (items, item)
 		docs_add(&m->docs, json_object_get(item), name, 0);
-	json_object_put(items);
-	json_object_put(notes);
 }
 
 static void report_invalid(struct checker *ck, const char *kind, const char *name,

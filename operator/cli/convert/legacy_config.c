@@ -426,17 +426,17 @@ static const struct legacy_field peer_fields[] = {
 static bool convert_peer(struct legacy_reader *reader, json_object *in, void *user)
 {
 	struct legacy_conversion *c = (struct legacy_conversion *)reader;
-	json_object *spec = json_new("{}");
+	_cleanup_(json_putp) json_object *spec = json_new("{}");
 	_cleanup_free_ char *name = xasprintf("peer-%zu", ++c->n_peers);
 
 	(void)user;
 	if (!legacy_read_fields(&c->reader, peer_fields, in, spec) || !check_peer(c, spec))
-		goto bad;
+		return false;
 	if (kube_json_get(in, "node-selectors")) {
 		json_object *selectors = json_child(spec, "nodeSelectors", "[]");
 
 		if (!legacy_each(&c->reader, in, "node-selectors", convert_selector, selectors))
-			goto bad;
+			return false;
 		legacy_drop_duplicates(selectors);
 	}
 	if (json_object_get_int(kube_json_get(spec, "peerPort")) == 0)
@@ -445,11 +445,8 @@ static bool convert_peer(struct legacy_reader *reader, json_object *in, void *us
 		add_password(c, name, spec);
 	else
 		json_object_object_del(spec, "password");
-	json_set(add_object(c, V2, "BGPPeer", name), "{'spec':%p}", spec);
+	json_set(add_object(c, V2, "BGPPeer", name), "{'spec':%p}", json_object_get(spec));
 	return true;
-bad:
-	json_object_put(spec);
-	return false;
 }
 
 /* ---- top-level keys of the configuration ---- */

@@ -144,30 +144,24 @@ void legacy_drop_duplicates(json_object *list)
 
 static bool read_strings(struct legacy_reader *reader, json_object *v, bool ips, json_object **out)
 {
-	bool ok = true;
-
 	if (!json_object_is_type(v, json_type_array))
 		return legacy_fail(reader, "must be a list");
-	json_object *list = json_new("[]");
+	_cleanup_(json_putp) json_object *list = json_new("[]");
 
-	for (size_t i = 0; i < json_count(v) && ok; i++) {
+	for (size_t i = 0; i < json_count(v); i++) {
 		json_object *item = json_item(v, i);
 		size_t before = legacy_enter_item(reader, i);
 
-		ok = legacy_require_string(reader, item);
-		if (!ok)
-			break;
+		if (!legacy_require_string(reader, item))
+			return false;
 		json_append(list, "%p",
 			    ips ? normalize_ip(json_object_get_string(item))
 				: json_object_get(item));
 		legacy_leave(reader, before);
 	}
 	legacy_drop_duplicates(list);
-	if (ok)
-		*out = list;
-	else
-		json_object_put(list);
-	return ok;
+	*out = json_object_get(list);
+	return true;
 }
 
 /*

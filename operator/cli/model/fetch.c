@@ -400,7 +400,7 @@ static bool review_permissions(struct fetch *fetch, struct err *err)
 		review_speaker_only(fetch);
 		return true;
 	}
-	struct json_object *names =
+	_cleanup_(json_putp) json_object *names =
 		permissions_name_map(workload_find_ours(fetch->facts, FACT_DEPLOYMENTS),
 				     workload_find_ours(fetch->facts, FACT_DAEMONSETS));
 	_cleanup_(buf_fini) struct buf yaml = {0};
@@ -408,15 +408,13 @@ static bool review_permissions(struct fetch *fetch, struct err *err)
 	for (size_t i = 0; i < embedded_rbac_n; i++)
 		if (is_rbac_needed(fetch->facts, embedded_rbac[i].name))
 			buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
-	struct json_object *permissions =
+	_cleanup_(json_putp) json_object *permissions =
 		permissions_from_rbac(buf_str(&yaml), fetch->facts->ns, names, err);
 
-	json_object_put(names);
 	if (!permissions)
 		return false;
 	json_for_each (permissions, permission)
 		review_permission(fetch, permission);
-	json_object_put(permissions);
 	review_old_speakers(fetch);
 	review_user_permissions(fetch);
 	return true;

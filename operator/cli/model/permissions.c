@@ -128,21 +128,18 @@ json_object *permissions_name_map(json_object *deployment, json_object *daemonse
 struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 					  struct json_object *names, struct err *err)
 {
-	struct expansion ex = {json_new("[]"), json_new("[]"), names, ns};
+	_cleanup_(json_putp) json_object *docs = json_new("[]"), *out = json_new("[]");
+	struct expansion ex = {docs, out, names, ns};
 
-	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, ex.docs, err)) {
-		json_object_put(ex.docs);
-		json_object_put(ex.out);
+	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, docs, err))
 		return NULL;
-	}
-	json_for_each (ex.docs, o) {
+	json_for_each (docs, o) {
 		const char *kind = kube_json_str(o, "kind");
 
 		if (strcmp(kind, "RoleBinding") == 0 || strcmp(kind, "ClusterRoleBinding") == 0)
 			add_binding(&ex, o);
 	}
-	json_object_put(ex.docs);
-	return ex.out;
+	return json_object_get(out);
 }
 
 struct json_object *permissions_of_metallb_speakers(struct json_object *pods, const char *ns)

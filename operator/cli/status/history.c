@@ -146,7 +146,7 @@ static usec_t newest_assignment(const struct cluster_service *service)
 
 static void load_from_events(struct move_history *m, const struct cluster *cl)
 {
-	json_object *list = assignments(cl);
+	_cleanup_(json_putp) json_object *list = assignments(cl);
 	_cleanup_(table_fini) struct table last = {0};
 
 	json_for_each (list, e) {
@@ -170,7 +170,6 @@ static void load_from_events(struct move_history *m, const struct cluster *cl)
 			record_move(m, at, &involved, from ? from : "", node, "");
 		own->is_explained = true;
 	}
-	json_object_put(list);
 }
 
 /* ---- Services ---- */
