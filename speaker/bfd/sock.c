@@ -13,17 +13,13 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
 #include "speaker/helper/client.h"
+#include "speaker/helper/sockets.h"
 
 #define SOURCE_PORT_MIN   49152 /* RFC 5881 section 4 */
 #define SOURCE_PORTS      16384
 #define SOURCE_PORT_TRIES 64
 #define TOS_NETWORK       0xC0 /* DSCP CS6 (network control) */
 #define CONTROL_MAX       128
-
-static int option_set(int fd, int level, int option, int value)
-{
-	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;
-}
 
 static int address_bind(int fd, int family, uint16_t port)
 {
@@ -39,11 +35,11 @@ static int ttl_set(int fd, int family)
 	int r;
 
 	if (family == AF_INET6) {
-		r = option_set(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, BFD_TTL);
-		return r < 0 ? r : option_set(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK);
+		r = socket_set_int(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, BFD_TTL);
+		return r < 0 ? r : socket_set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK);
 	}
-	r = option_set(fd, IPPROTO_IP, IP_TTL, BFD_TTL);
-	return r < 0 ? r : option_set(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
+	r = socket_set_int(fd, IPPROTO_IP, IP_TTL, BFD_TTL);
+	return r < 0 ? r : socket_set_int(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
 }
 
 /* Sets SO_REUSEADDR on `fd` and on our sockets for the same family and port in other VRFs. */
@@ -56,9 +52,9 @@ static int port_share(const struct bfd_rx *rx, int fd, bool share)
 		int other = container_of(pos, struct bfd_net, link)->rx[rx - rx->net->rx].fd;
 
 		if (r == 0 && other >= 0)
-			r = option_set(other, SOL_SOCKET, SO_REUSEADDR, share);
+			r = socket_set_int(other, SOL_SOCKET, SO_REUSEADDR, share);
 		if (r == 0 && other >= 0)
-			r = option_set(fd, SOL_SOCKET, SO_REUSEADDR, share);
+			r = socket_set_int(fd, SOL_SOCKET, SO_REUSEADDR, share);
 	}
 	return r;
 }
@@ -83,13 +79,13 @@ static int rx_prepare(const struct bfd_rx *rx, int fd, int family)
 	int r;
 
 	if (family == AF_INET6) {
-		r = option_set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+		r = socket_set_int(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
 		if (r == 0)
-			r = option_set(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, 1);
+			r = socket_set_int(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, 1);
 	} else {
-		r = option_set(fd, IPPROTO_IP, IP_PKTINFO, 1);
+		r = socket_set_int(fd, IPPROTO_IP, IP_PKTINFO, 1);
 		if (r == 0)
-			r = option_set(fd, IPPROTO_IP, IP_RECVTTL, 1);
+			r = socket_set_int(fd, IPPROTO_IP, IP_RECVTTL, 1);
 	}
 	return r < 0 ? r : rx_bind(rx, fd, family);
 }
@@ -205,11 +201,7 @@ static int udp_open(const struct bfd_net *n, int family)
 
 	if (fd < 0 || family != AF_INET6)
 		return fd;
-	int r = option_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-
-	if (r < 0)
-		close(fd);
-	return r < 0 ? r : fd;
+	return socket_set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) < 0 ? socket_fail(fd) : fd;
 }
 
 /* Opens a receive socket unless it is open. Returns 0 or -errno. */

@@ -11,6 +11,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bgp/io.h"
 #include "speaker/helper/client.h"
+#include "speaker/helper/sockets.h"
 
 static void on_sock(struct ev_loop *loop, ev_io *w, int revents);
 
@@ -373,8 +374,7 @@ static int listener_open(const struct bgp *b, int family, const char *vrf)
 {
 	const struct bgp_listener *unbound = listener_find(b, family, "");
 
-	if (unbound &&
-	    setsockopt(unbound->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int)) < 0)
+	if (unbound && socket_set_int(unbound->fd, SOL_SOCKET, SO_REUSEPORT, 1) < 0)
 		return -errno;
 	int fd = helper_open_socket(&(struct socket_spec){SOCKET_BGP_LISTENER,
 							  family == AF_INET6 ? IP_V6 : IP_V4,

@@ -7,6 +7,7 @@
 #include <linux/tcp.h>
 
 #include "speaker/bgp/io.h"
+#include "speaker/helper/sockets.h"
 
 #define TOS_NETWORK       0xC0 /* DSCP CS6 (network control) */
 #define TTL_DEFAULT       (-1) /* selects the default of the route or the system */
@@ -29,36 +30,32 @@ int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password)
 	return setsockopt(fd, IPPROTO_TCP, TCP_MD5SIG, &sig, sizeof(sig)) < 0 ? -errno : 0;
 }
 
-static int set_int(int fd, int level, int option, int value)
-{
-	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;
-}
-
 static int set_ttl(int fd, int family, int ttl)
 {
-	return family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, ttl)
-				  : set_int(fd, IPPROTO_IP, IP_TTL, ttl);
+	return family == AF_INET6 ? socket_set_int(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, ttl)
+				  : socket_set_int(fd, IPPROTO_IP, IP_TTL, ttl);
 }
 
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 {
-	int r = set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+	int r = socket_set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
 
 	/*
 	 * The kernel runs the send hold timer (RFC 9687): it closes a connection whose data stays
 	 * unacknowledged, or behind a closed window, for twice the hold time.
 	 */
 	if (r == 0)
-		r = set_int(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, 2 * cfg->hold_s * 1000);
+		r = socket_set_int(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, 2 * cfg->hold_s * 1000);
 	if (r == 0)
-		r = family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK)
-				       : set_int(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
+		r = family == AF_INET6 ? socket_set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK)
+				       : socket_set_int(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
 	/* An accepted socket has inherited the listener's TTL, so set the default explicitly. */
 	if (r == 0)
 		r = set_ttl(fd, family, cfg->ttl ? cfg->ttl : TTL_DEFAULT);
 	if (r == 0 && cfg->min_ttl)
-		r = family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_MINHOPCOUNT, cfg->min_ttl)
-				       : set_int(fd, IPPROTO_IP, IP_MINTTL, cfg->min_ttl);
+		r = family == AF_INET6
+			    ? socket_set_int(fd, IPPROTO_IPV6, IPV6_MINHOPCOUNT, cfg->min_ttl)
+			    : socket_set_int(fd, IPPROTO_IP, IP_MINTTL, cfg->min_ttl);
 	return r;
 }
 
@@ -66,7 +63,7 @@ int bgp_sockopt_set_listener(int fd, int family)
 {
 	int r = set_ttl(fd, family, BGP_TTL_MAX);
 
-	return r < 0 ? r : set_int(fd, IPPROTO_TCP, TCP_SAVE_SYN, 1);
+	return r < 0 ? r : socket_set_int(fd, IPPROTO_TCP, TCP_SAVE_SYN, 1);
 }
 
 /*

@@ -36,10 +36,8 @@ struct health_io {
 /* Configures `fd` and starts the watcher `w`. On failure, closes `fd` and returns -errno. */
 static int socket_watch(struct health_io *io, ev_io *w, int fd)
 {
-	int priority = SEND_PRIORITY, size = RECEIVE_BUFFER;
-
-	if (setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)
+	if (socket_set_int(fd, SOL_SOCKET, SO_PRIORITY, SEND_PRIORITY) < 0 ||
+	    socket_set_int(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BUFFER) < 0)
 		return socket_fail(fd);
 	ev_io_set(w, fd, EV_READ);
 	w->data = io;

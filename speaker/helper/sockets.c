@@ -77,6 +77,11 @@ int socket_fail(int fd)
 	return r;
 }
 
+int socket_set_int(int fd, int level, int option, int value)
+{
+	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;
+}
+
 static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 		       const struct sock_filter *code, size_t size)
 {

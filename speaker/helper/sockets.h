@@ -14,5 +14,7 @@
 int sockets_open(const struct socket_spec *spec);
 /* Closes a socket after a failed call, and returns that call's -errno. */
 int socket_fail(int fd);
+/* Sets a socket option of type int. Returns 0 or -errno. */
+int socket_set_int(int fd, int level, int option, int value);
 
 #endif

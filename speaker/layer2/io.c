@@ -21,6 +21,7 @@
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 #include "speaker/helper/client.h"
+#include "speaker/helper/sockets.h"
 #include "speaker/layer2/memberships.h"
 
 #define FRAMES_PER_WAKE 64   /* frames received before yielding to the event loop */
@@ -208,14 +209,11 @@ static void on_frames(struct ev_loop *loop, ev_io *w, int revents)
 static void socket_open(struct port_socket *s, uint16_t ethertype)
 {
 	struct port *port = s->port;
-	int priority = SEND_PRIORITY;
 	int fd = helper_open_socket(
 		&(struct socket_spec){ethertype == ETHERTYPE_ARP_VALUE ? SOCKET_ARP : SOCKET_NDP,
 				      .ifindex = port->link.ifindex});
-	int r = fd;
+	int r = fd < 0 ? fd : socket_set_int(fd, SOL_SOCKET, SO_PRIORITY, SEND_PRIORITY);
 
-	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0)
-		r = -errno;
 	if (r < 0) {
 		log_error("layer2: failed to open packet socket, retrying", "interface",
 			  port->link.name, "protocol",
