@@ -89,9 +89,7 @@ static void wait_for_ports(struct process *p)
 
 	if (!port)
 		return;
-	_cleanup_free_ char *text = xasprintf("%ld", port);
-
-	log_info("waiting for a port that is in use", "port", text, NULL);
+	log_info("waiting for a port that is in use", "port", log_int(port), NULL);
 	p->ports_deadline = clock_now() + PORTS_WAIT;
 	ev_timer_init(&p->ports_poll, on_ports_poll, .02, .02);
 	p->ports_poll.data = p;

@@ -160,9 +160,8 @@ static void prefixes_add(json_object *router)
 		json_for_each (kube_json_get(allowed, "prefixes"), prefix) {
 			const char *text = json_object_get_string(prefix);
 
-			if (!table_find(&listed, text))
+			if (!table_set(&listed, text, router))
 				json_append(json_child(router, "prefixes", "[]"), "%s", text);
-			table_set(&listed, text, router);
 		}
 	}
 }

@@ -17,7 +17,7 @@ bool changes_affect_pod(const struct pod *before, const struct pod *after)
 {
 	return !before || !after || before->ready != after->ready ||
 	       before->heartbeats != after->heartbeats ||
-	       strcmp(before->repository ?: "", after->repository ?: "") != 0 ||
+	       !str_eq(before->repository, after->repository) ||
 	       strcmp(before->pod_ip, after->pod_ip) != 0 ||
 	       !strs_equal(&before->pod_ips, &after->pod_ips) ||
 	       before->obj.meta.deleting != after->obj.meta.deleting ||

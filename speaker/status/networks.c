@@ -20,9 +20,8 @@ static json_object *subnets_of(const struct links *links)
 		for (size_t i = 0; links_address_next(links, link.ifindex, &i, &ip, &subnet);) {
 			if (subnet.len == IP_BITS(ip.family) ||
 			    json_object_array_length(list) == SUBNETS_MAX ||
-			    table_find(&seen, prefix_format(&subnet, text)))
+			    table_set(&seen, prefix_format(&subnet, text), list))
 				continue;
-			table_set(&seen, text, list);
 			json_append(list, "%s", text);
 		}
 	}
