@@ -14,7 +14,6 @@
 #include "speaker/bfd/io.h"
 #include "speaker/net/netlink_request.h"
 
-#define MAC_LEN   6
 #define NUD_KNOWN (NUD_REACHABLE | NUD_STALE | NUD_DELAY | NUD_PROBE | NUD_PERMANENT | NUD_NOARP)
 
 #define READS_PER_WAKE 64

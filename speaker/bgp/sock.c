@@ -118,8 +118,7 @@ void bgp_sock_close(struct bgp_sock *s)
 	struct bgp *b = s->bgp;
 	struct bgp_conn *c = &s->peer->conn[s->conn];
 
-	if (!s->connecting)
-		bgp_sock_flush(s);
+	bgp_sock_flush(s);
 	if (s->connecting || b->n_lingering >= BGP_LINGER_MAX ||
 	    (!c->notified && (c->tx.len > 0 || shutdown(s->fd, SHUT_WR) < 0))) {
 		bgp_sock_destroy(s);
