@@ -5,7 +5,6 @@
 #include "metallb/err.h"
 
 #include <stdio.h>
-#include <string.h>
 
 bool err_set(struct err *err, const char *fmt, ...)
 {
@@ -20,7 +19,7 @@ bool err_set(struct err *err, const char *fmt, ...)
 
 bool err_wrap(struct err *err, const char *fmt, ...)
 {
-	char head[ERR_MAX], tail[ERR_MAX];
+	char head[ERR_MAX - 2]; /* leaves room for ": " */
 	va_list ap;
 
 	if (!err)
@@ -28,18 +27,8 @@ bool err_wrap(struct err *err, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(head, sizeof(head), fmt, ap);
 	va_end(ap);
-	memcpy(tail, err->msg, sizeof(tail));
 
-	size_t n = strlen(head), m = strlen(tail);
+	const struct err tail = *err;
 
-	if (n > sizeof(err->msg) - 3)
-		n = sizeof(err->msg) - 3;
-	memcpy(err->msg, head, n);
-	memcpy(err->msg + n, ": ", 2);
-	n += 2;
-	if (m > sizeof(err->msg) - 1 - n)
-		m = sizeof(err->msg) - 1 - n;
-	memcpy(err->msg + n, tail, m);
-	err->msg[n + m] = '\0';
-	return false;
+	return err_set(err, "%s: %s", head, tail.msg);
 }

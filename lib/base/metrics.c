@@ -87,8 +87,7 @@ static struct series *series_get(struct metric *m, const char *const *values)
 
 static void series_free(struct series *s)
 {
-	if (s)
-		free(s->bucket);
+	free(s->bucket);
 	free(s);
 }
 
@@ -279,10 +278,7 @@ void metrics_format(struct buf *out)
 void metrics_reset(void)
 {
 	for (size_t i = 0; i < n_metrics; i++) {
-		table_for_each (&metrics[i]->series, e) {
-			series_free(e->value);
-		}
-		table_fini(&metrics[i]->series);
+		metric_clear(metrics[i]);
 		free(metrics[i]);
 	}
 	free(metrics);
