@@ -274,14 +274,10 @@ void api_schema_check(enum api_kind kind, json_object *json, json_object *old,
 		      struct schema_report *report)
 {
 	struct check c = {.report = report};
-	const char *version = "";
+	const char *version = kube_json_str(json, "apiVersion");
 
 	*report = (struct schema_report){.arena = arena_new()};
 	if (json_object_is_type(json, json_type_object)) {
-		json_object *v = kube_json_get(json, "apiVersion");
-
-		if (json_object_is_type(v, json_type_string))
-			version = json_object_get_string(v);
 		check_metadata(&c, json, kind);
 		if (kind <= API_METALLB)
 			check_shape(&c, schema_metallb_shape(kind, version), json, true);

@@ -383,17 +383,13 @@ static void apply_default(const struct field *f, void *at)
 
 static bool decode_object(struct decoder *d, const struct field *f, json_object *value, void *at)
 {
-	if (value && !json_object_is_type(value, json_type_object))
+	if (!json_object_is_type(value, json_type_object))
 		return decode_fail_type(d, value, "an object");
 	return decode_shape(d, f->shape, value, at);
 }
 
 static bool decode_raw(struct decoder *d, json_object *value, const char **out)
 {
-	if (json_object_get_type(value) == json_type_null) {
-		*out = "";
-		return true;
-	}
 	const char *text = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
 	size_t len = strlen(text);
 
@@ -433,9 +429,8 @@ static bool decode_field(struct decoder *d, const struct field *f, json_object *
 		return decode_list(d, f, value, at);
 	case FT_CUSTOM:
 		return f->decode(d, value, base);
-	case FT_INT_OR_STRING:
 	case FT_INT_OR_STRING_MAP:
-		break; /* Unreachable: fields of these types have FF_SKIP or FF_RAW. */
+		break; /* Unreachable: fields of this type have FF_SKIP or FF_RAW. */
 	}
 	return true;
 }
@@ -477,7 +472,7 @@ static bool substitute(struct decoder *d, const struct field *f, json_object *va
 /* Decodes field `f` of the object `json`, or applies the field's defaults if `json` is NULL. */
 static bool decode_member(struct decoder *d, const struct field *f, json_object *json, void *base)
 {
-	json_object *value = json ? kube_json_get(json, f->name) : NULL;
+	json_object *value = kube_json_get(json, f->name);
 	size_t mark = d->path.len;
 	bool ok;
 

@@ -17,16 +17,15 @@
 #include "metallb/json.h"
 
 enum field_type {
-	FT_STRING,   /* const char * */
-	FT_BOOL,     /* bool */
-	FT_INT,      /* int64_t */
-	FT_DURATION, /* Go duration string; int64_t nanoseconds */
-	FT_TIME,     /* RFC 3339 string; usec_t */
-	FT_STRINGS,  /* struct strs */
-	FT_MAP,      /* string map; struct labels */
-	FT_OBJECT,   /* stored inline; member offsets are relative to field.offset */
-	FT_LIST,     /* object list; a pointer to the elements, then their count */
-	FT_INT_OR_STRING,
+	FT_STRING,            /* const char * */
+	FT_BOOL,              /* bool */
+	FT_INT,               /* int64_t */
+	FT_DURATION,          /* Go duration string; int64_t nanoseconds */
+	FT_TIME,              /* RFC 3339 string; usec_t */
+	FT_STRINGS,           /* struct strs */
+	FT_MAP,               /* string map; struct labels */
+	FT_OBJECT,            /* stored inline; member offsets are relative to field.offset */
+	FT_LIST,              /* object list; a pointer to the elements, then their count */
 	FT_INT_OR_STRING_MAP, /* resource quantities */
 	FT_CUSTOM,            /* decoded by field.decode(), which gets the enclosing struct */
 };
@@ -35,24 +34,23 @@ enum field_flags {
 	FF_REQUIRED = 1 << 0,
 	FF_MIN = 1 << 1,
 	FF_MAX = 1 << 2,
-	FF_INT32 = 1 << 3,      /* format int32 */
-	FF_INT64 = 1 << 4,      /* format int64 */
-	FF_UINT32 = 1 << 5,     /* the decoder requires the uint32 range, regardless of the CRD */
-	FF_DEFAULT = 1 << 6,    /* the schema has a default: def or def_text */
-	FF_NULL = 1 << 7,       /* an absent string is NULL, not "" */
-	FF_SKIP = 1 << 8,       /* validated but not decoded */
-	FF_ATOMIC = 1 << 9,     /* x-kubernetes-list-type or map-type: atomic */
-	FF_LISTMAP = 1 << 10,   /* x-kubernetes-list-type: map, keyed by list_key */
-	FF_MIN_ONE = 1 << 11,   /* minItems: 1 */
-	FF_DATETIME = 1 << 12,  /* format date-time */
-	FF_RAW = 1 << 13,       /* stored as JSON text: const char *, "" if absent */
-	FF_CUSTOM = 1 << 14,    /* validated by type, decoded by field.decode() */
-	FF_IMMUTABLE = 1 << 15, /* may not change once it is set */
+	FF_INT32 = 1 << 3,     /* format int32 */
+	FF_INT64 = 1 << 4,     /* format int64 */
+	FF_UINT32 = 1 << 5,    /* the decoder requires the uint32 range, regardless of the CRD */
+	FF_DEFAULT = 1 << 6,   /* the schema has a default: def or def_text */
+	FF_NULL = 1 << 7,      /* an absent string is NULL, not "" */
+	FF_SKIP = 1 << 8,      /* validated but not decoded */
+	FF_ATOMIC = 1 << 9,    /* x-kubernetes-list-type or map-type: atomic */
+	FF_LISTMAP = 1 << 10,  /* x-kubernetes-list-type: map, keyed by list_key */
+	FF_MIN_ONE = 1 << 11,  /* minItems: 1 */
+	FF_DATETIME = 1 << 12, /* format date-time */
+	FF_RAW = 1 << 13,      /* stored as JSON text: const char *, "" if absent */
+	FF_CUSTOM = 1 << 14,   /* validated by type, decoded by field.decode() */
 	/*
 	 * A stored value that this version does not support can safely be replaced: a number by the
 	 * nearest bound, and anything else by the default.
 	 */
-	FF_FALLBACK = 1 << 16,
+	FF_FALLBACK = 1 << 15,
 };
 
 struct decoder;

@@ -62,17 +62,17 @@ static const struct shape interface_shape = SHAPE(interface_fields, struct inter
 
 static const struct field l2_status_fields[] = {
 	{"interfaces", FT_LIST, FF_CUSTOM, .shape = &interface_shape, .decode = interface_names},
-	{"node", FT_STRING, FF_IMMUTABLE, STATUS(node)},
-	{"serviceName", FT_STRING, FF_IMMUTABLE, STATUS(service_name)},
-	{"serviceNamespace", FT_STRING, FF_IMMUTABLE, STATUS(service_namespace)},
+	{"node", FT_STRING, 0, STATUS(node)},
+	{"serviceName", FT_STRING, 0, STATUS(service_name)},
+	{"serviceNamespace", FT_STRING, 0, STATUS(service_namespace)},
 };
 static const struct shape l2_status = SHAPE(l2_status_fields, struct service_status);
 
 static const struct field bgp_status_fields[] = {
-	{"node", FT_STRING, FF_IMMUTABLE, STATUS(node)},
+	{"node", FT_STRING, 0, STATUS(node)},
 	{"peers", FT_STRINGS, 0, STATUS(peers)},
-	{"serviceName", FT_STRING, FF_IMMUTABLE, STATUS(service_name)},
-	{"serviceNamespace", FT_STRING, FF_IMMUTABLE, STATUS(service_namespace)},
+	{"serviceName", FT_STRING, 0, STATUS(service_name)},
+	{"serviceNamespace", FT_STRING, 0, STATUS(service_namespace)},
 };
 static const struct shape bgp_status = SHAPE(bgp_status_fields, struct service_status);
 

@@ -198,8 +198,6 @@ static size_t path_enter(struct reader *r, const char *key, size_t n)
 
 static void path_leave(struct reader *r, size_t before)
 {
-	if (!r->wanted)
-		return;
 	buf_truncate(&r->path, before);
 }
 
@@ -440,7 +438,6 @@ static bool read_text(struct reader *r, const char *text, size_t len)
 	if (r->has_event)
 		yaml_event_delete(&r->event);
 	anchors_clear(r);
-	table_fini(&r->anchors);
 	yaml_parser_delete(&r->parser);
 	return ok;
 }

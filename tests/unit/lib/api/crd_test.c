@@ -125,17 +125,11 @@ static void compare_list(const char *path, const struct field *f, json_object *s
 }
 
 static const char *const types[] = {
-	[FT_STRING] = "string",
-	[FT_BOOL] = "boolean",
-	[FT_INT] = "integer",
-	[FT_DURATION] = "string",
-	[FT_TIME] = "string",
-	[FT_STRINGS] = "array",
-	[FT_MAP] = "object",
-	[FT_OBJECT] = "object",
-	[FT_LIST] = "array",
-	[FT_INT_OR_STRING] = "",
-	[FT_INT_OR_STRING_MAP] = "object",
+	[FT_STRING] = "string", [FT_BOOL] = "boolean",
+	[FT_INT] = "integer",   [FT_DURATION] = "string",
+	[FT_TIME] = "string",   [FT_STRINGS] = "array",
+	[FT_MAP] = "object",    [FT_OBJECT] = "object",
+	[FT_LIST] = "array",    [FT_INT_OR_STRING_MAP] = "object",
 };
 
 static void compare_field(const char *path, const struct field *f, json_object *schema)
