@@ -225,14 +225,7 @@ static int route_cmp(const void *pa, const void *pb)
 	const struct announce_route *const *a = pa, *const *b = pb;
 	int c = prefix_cmp(&(*a)->prefix, &(*b)->prefix);
 
-	if (c != 0 || !(*a)->service || !(*b)->service) {
-		if (c != 0)
-			return c;
-		if ((*a)->service)
-			return 1;
-		return (*b)->service ? -1 : 0;
-	}
-	return strcmp((*a)->service, (*b)->service);
+	return c ? c : strcmp((*a)->service ?: "", (*b)->service ?: "");
 }
 
 /*

@@ -35,14 +35,7 @@ static bool build_source(struct build *b, const struct bgppeer *p, enum peer_val
 	if (has_shared_value)
 		return build_reject_strict(b, &p->obj, field, "cannot be used with spec.%s",
 					   values[v].replaces);
-	unsigned n_sources = 0;
-
-	if (*in->label)
-		n_sources++;
-	if (*in->annotation)
-		n_sources++;
-	if (*gateway)
-		n_sources++;
+	int n_sources = (*in->label != '\0') + (*in->annotation != '\0') + (*gateway != '\0');
 	if (n_sources != 1)
 		return build_reject_strict(
 			b, &p->obj, field,

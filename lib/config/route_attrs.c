@@ -18,11 +18,6 @@ static int number_cmp(uint64_t a, uint64_t b)
 	return a < b ? -1 : 1;
 }
 
-static uint32_t highest(uint32_t a, uint32_t b)
-{
-	return MAX(a, b);
-}
-
 char *community_format(const struct community_value *c, char buf[COMMUNITY_STR_MAX])
 {
 	if (c->large)
@@ -88,10 +83,9 @@ struct route_attrs route_attrs_merge(const struct route_attrs *const *list, size
 	if (n == 1)
 		return *list[0];
 	for (size_t i = 0; i < n; i++) {
-		out.local_pref = highest(out.local_pref, list[i]->local_pref);
-		out.bandwidth = highest(out.bandwidth, list[i]->bandwidth);
-		out.as_path_prepend =
-			(uint8_t)highest(out.as_path_prepend, list[i]->as_path_prepend);
+		out.local_pref = MAX(out.local_pref, list[i]->local_pref);
+		out.bandwidth = MAX(out.bandwidth, list[i]->bandwidth);
+		out.as_path_prepend = MAX(out.as_path_prepend, list[i]->as_path_prepend);
 		n_all += list[i]->n_communities;
 	}
 	all = arena_calloc(arena, n_all, sizeof(*all));

@@ -6,11 +6,12 @@
 
 #include "lib/config/build.h"
 #include "metallb/buf.h"
+#include "metallb/xalloc.h"
 
 /* Returns a comparison key: matchLabels, then matchExpressions in their original order. */
 static const char *selector_key(const struct selector *s, struct arena *a)
 {
-	struct buf b = {0};
+	_cleanup_(buf_fini) struct buf b = {0};
 
 	for (size_t i = 0; i < s->match_labels.n; i++) {
 		buf_add_str(&b, s->match_labels.items[i].key);
@@ -31,24 +32,18 @@ static const char *selector_key(const struct selector *s, struct arena *a)
 		}
 		buf_add_char(&b, ';');
 	}
-	const char *key = arena_strdup(a, buf_str(&b));
-
-	buf_fini(&b);
-	return key;
+	return arena_strdup(a, buf_str(&b));
 }
 
 const char *selectors_key(const struct selectors *s, struct arena *a)
 {
-	struct buf b = {0};
+	_cleanup_(buf_fini) struct buf b = {0};
 
 	for (size_t i = 0; i < s->n; i++) {
 		buf_add_str(&b, selector_key(&s->items[i], a));
 		buf_add_char(&b, '\n');
 	}
-	const char *key = arena_strdup(a, buf_str(&b));
-
-	buf_fini(&b);
-	return key;
+	return arena_strdup(a, buf_str(&b));
 }
 
 static const char *find_duplicate(struct build *b, const struct strs *s)

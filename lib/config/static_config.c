@@ -151,12 +151,9 @@ static const char *get_path(struct field f)
 
 static bool is_global_unicast(const struct ip *ip)
 {
-	static const struct ip loopback = {IP_V6, {[15] = 1}};
-
-	if (ip->family == IP_V4 && (ip->b[0] == 0 || ip->b[0] == 127 || ip->b[0] == 255))
+	if (ip->family == IP_V4 && (ip->b[0] == 0 || ip->b[0] == 255))
 		return false;
-	return !ip_is_unspecified(ip) && !ip_is_multicast(ip) && !ip_is_link_local(ip) &&
-	       !ip_eq(ip, &loopback);
+	return ip_is_global_unicast(ip);
 }
 
 /*
@@ -200,7 +197,7 @@ static void parse_member(struct field f)
 	m.name = get_string(name, "");
 	m.address = get_ip(address);
 	m.bgp_source = get_ip(optional(f, "bgpSourceAddress"));
-	if (strlen(m.name) > SUBDOMAIN_MAX || !label_check_subdomain(m.name, strlen(m.name)))
+	if (!label_check_subdomain(m.name, strlen(m.name)))
 		reject(name, "\"%s\" is not a lowercase DNS name", m.name);
 	for (size_t i = 0; i < cfg->n_members; i++) {
 		if (strcmp(m.name, cfg->members[i].name) == 0)
