@@ -137,8 +137,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	view->hash_election = inputs->hash_election;
 	for (size_t i = 0; i < inputs->n_nodes; i++)
 		nodes.items[i] = inputs->nodes[i];
-	if (nodes.n > 1)
-		qsort(nodes.items, nodes.n, sizeof(*nodes.items), api_object_name_cmp);
+	qsort(nodes.items, nodes.n, sizeof(*nodes.items), api_object_name_cmp);
 	view->node_reason = node_ineligible_reason(view, node_find(&nodes, opt->node));
 	for (size_t i = 0; i < inputs->interfaces.n; i++)
 		if (inputs->cfg && config_names_interface(inputs->cfg, inputs->interfaces.items[i]))

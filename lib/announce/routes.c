@@ -269,8 +269,7 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
 	for (size_t i = 0; i < n_routes; i++)
 		if (announce_route_is_for(routes[i], peer))
 			selected[n_selected++] = routes[i];
-	if (n_selected > 1)
-		qsort(selected, n_selected, sizeof(*selected), route_cmp);
+	qsort(selected, n_selected, sizeof(*selected), route_cmp);
 	paths = arena_calloc(a, n_selected, sizeof(*paths));
 	*n = 0;
 	for (size_t i = 0; i < n_selected;) {

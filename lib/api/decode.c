@@ -242,8 +242,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 			return false;
 		decode_leave(d, mark);
 	}
-	if (i > 1)
-		qsort(items, i, sizeof(*items), label_cmp);
+	qsort(items, i, sizeof(*items), label_cmp);
 	*out = (struct labels){items, i};
 	return true;
 }

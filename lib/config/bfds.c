@@ -64,8 +64,7 @@ void build_bfds(struct build *b)
 		build_accept(b, &p->obj);
 		n++;
 	}
-	if (n > 1)
-		qsort(out, n, sizeof(*out), bfd_cmp);
+	qsort(out, n, sizeof(*out), bfd_cmp);
 	b->cfg->bfds = b->bfds = out;
 	b->cfg->n_bfds = n;
 }

@@ -34,8 +34,7 @@ static void emit_peers(struct build *b)
 		out[n++] = *b->peers[i].out;
 		build_accept(b, &b->peers[i].in->obj);
 	}
-	if (n > 1)
-		qsort(out, n, sizeof(*out), peer_cmp);
+	qsort(out, n, sizeof(*out), peer_cmp);
 	b->cfg->peers = out;
 	b->cfg->n_peers = n;
 }
@@ -50,8 +49,7 @@ static const struct config_bgpadv **emit_advs(struct build *b, struct bgpadv_bui
 	for (size_t i = 0; i < n; i++)
 		if (!list[i]->rejected)
 			out[m++] = list[i]->out;
-	if (m > 1)
-		qsort(out, m, sizeof(*out), adv_cmp);
+	qsort(out, m, sizeof(*out), adv_cmp);
 	*n_out = m;
 	return out;
 }

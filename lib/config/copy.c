@@ -77,8 +77,7 @@ const struct api_object **build_sort_by_precedence(struct build *b, const void *
 						   change == OBJECT_EDITED &&
 							   build_was_rejected(b, in[i])};
 	}
-	if (n > 1)
-		qsort(order, n, sizeof(*order), precedence_cmp);
+	qsort(order, n, sizeof(*order), precedence_cmp);
 	for (size_t i = 0; i < n; i++)
 		out[i] = order[i].obj;
 	return out;

@@ -141,8 +141,7 @@ void build_l2advs(struct build *b)
 	const struct config_l2adv **all = arena_calloc(b->arena, n, sizeof(*all));
 	struct table classes = {0}, seen = {0};
 
-	if (n > 1)
-		qsort(order, n, sizeof(*order), api_object_name_cmp);
+	qsort(order, n, sizeof(*order), api_object_name_cmp);
 	for (size_t i = 0; i < n; i++) {
 		const struct l2advertisement *in = (const void *)order[i];
 

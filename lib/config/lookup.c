@@ -31,8 +31,7 @@ void build_spans(struct build *b)
 			spans[n++] =
 				(struct config_span){cfg->pools[i].ranges[j].range, &cfg->pools[i],
 						     cfg->pools[i].ranges[j].text};
-	if (n > 1)
-		qsort(spans, n, sizeof(*spans), span_cmp);
+	qsort(spans, n, sizeof(*spans), span_cmp);
 	b->cfg->spans = spans;
 	b->cfg->n_spans = n;
 }

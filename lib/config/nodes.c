@@ -15,8 +15,7 @@ void nodes_init(struct build *b)
 	const struct node **sorted = arena_memdup(b->scratch, b->objs->nodes, n * sizeof(*sorted));
 	const struct labels **labels;
 
-	if (n > 1)
-		qsort(sorted, n, sizeof(*sorted), api_object_name_cmp);
+	qsort(sorted, n, sizeof(*sorted), api_object_name_cmp);
 	c->names = arena_calloc(b->arena, n, sizeof(*c->names));
 	labels = arena_calloc(b->scratch, n, sizeof(*labels));
 	for (size_t i = 0; i < n; i++) {

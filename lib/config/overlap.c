@@ -92,8 +92,7 @@ static void work_init(struct build *b, struct overlap_search *w)
 			w->spans[w->n++] =
 				(struct span){r->range.first, r->range.last, &b->pools[i], r};
 		}
-	if (n > 1)
-		qsort(w->spans, n, sizeof(*w->spans), span_cmp);
+	qsort(w->spans, n, sizeof(*w->spans), span_cmp);
 	size = n + 1;
 	for (int l = 0; l < LEVELS; l++) {
 		size = size / 64 + 1;
@@ -150,8 +149,7 @@ static bool check_pool(struct build *b, const struct overlap_search *w, const st
 
 	for (size_t i = 0; i < n; i++)
 		own[i] = w->spans[span_index[i]];
-	if (n > 1)
-		qsort(own, n, sizeof(*own), span_cmp);
+	qsort(own, n, sizeof(*own), span_cmp);
 	for (size_t i = 1; i < n; i++)
 		if (ip_cmp(&own[i - 1].last, &own[i].first) >= 0)
 			return reject(b, p, (size_t)(own[i].range - p->out->ranges), &own[i - 1]);

@@ -249,8 +249,7 @@ static void rank_by_age(struct build *b)
 	struct peer_build *sorted =
 		arena_memdup(b->scratch, b->peers, b->n_peers * sizeof(*sorted));
 
-	if (b->n_peers > 1)
-		qsort(sorted, b->n_peers, sizeof(*sorted), older_first);
+	qsort(sorted, b->n_peers, sizeof(*sorted), older_first);
 	for (size_t i = 0; i < b->n_peers; i++)
 		sorted[i].out->age_rank = i;
 }

@@ -140,8 +140,7 @@ void build_pools(struct build *b)
 	}
 	check_overlaps(b);
 	b->cfg->invalid_pools = invalid_pool_names(b);
-	if (b->n_pools > 1)
-		qsort(b->pools, b->n_pools, sizeof(*b->pools), by_name);
+	qsort(b->pools, b->n_pools, sizeof(*b->pools), by_name);
 	/* Index the remaining pools for pools_select(). */
 	table_fini(&b->pool_names);
 	const struct labels **labels = arena_calloc(b->scratch, b->n_pools, sizeof(*labels));
