@@ -28,13 +28,10 @@ void credfile_fini(struct credfile *f)
 /* Returns a hash of the file's text, or 0 if it is unreadable. */
 static uint64_t hash_file(const char *path)
 {
-	_cleanup_(buf_fini) struct buf text = {0};
+	_cleanup_(buf_fini_secret) struct buf text = {0};
 	int e = file_read(path, CREDFILE_MAX, &text);
-	uint64_t hash = e < 0 ? 0 : hash_text(HASH_START, buf_str(&text));
 
-	if (text.data)
-		explicit_bzero(text.data, text.len);
-	return hash;
+	return e < 0 ? 0 : hash_text(HASH_START, buf_str(&text));
 }
 
 bool credfile_changed(struct credfile *f, usec_t now, bool force)

@@ -50,9 +50,7 @@ static bool check_files(const struct http_access *a, struct err *err)
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
 		int e = paths[i] ? file_read(paths[i], CREDFILE_MAX, &text) : 0;
 
-		if (text.data)
-			explicit_bzero(text.data, text.len);
-		buf_fini(&text);
+		buf_fini_secret(&text);
 		if (e < 0)
 			return err_set(err, "cannot read %s: %s", paths[i], strerror(-e));
 	}
@@ -98,9 +96,7 @@ void http_access_fini(struct http_access *a)
 	credfile_fini(&a->cert_file);
 	credfile_fini(&a->key_file);
 	credfile_fini(&a->token_file);
-	if (a->token.data)
-		explicit_bzero(a->token.data, a->token.len);
-	buf_fini(&a->token);
+	buf_fini_secret(&a->token);
 }
 
 /* ---- transfer options ---- */

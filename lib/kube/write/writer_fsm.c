@@ -180,9 +180,7 @@ static bool may_write_now(struct writer_fsm *w, usec_t now)
 
 void write_request_fini(struct write_request *request)
 {
-	if (request->body.data)
-		explicit_bzero(request->body.data, request->body.len); /* may contain a Secret */
-	buf_fini(&request->body);
+	buf_fini_secret(&request->body); /* may contain a Secret */
 	request->arena = arena_free(request->arena);
 }
 
