@@ -134,20 +134,18 @@ static struct json_object *to_object(const struct kube_watch *w, struct json_obj
 
 void kube_watch_apply_item(struct kube_watch *w, struct json_object *item)
 {
-	struct json_object *object = to_object(w, item);
+	_cleanup_(json_putp) struct json_object *object = to_object(w, item);
 
 	put_object(w, object);
-	json_object_put(object);
 }
 
 static void del(struct kube_watch *w, struct json_object *item)
 {
-	struct json_object *object = to_object(w, item);
+	_cleanup_(json_putp) struct json_object *object = to_object(w, item);
 	_cleanup_free_ char *key = object_key(w, object);
 
 	if (key)
 		notify(w, key, kube_store_take(w->store, key), NULL);
-	json_object_put(object);
 }
 
 void kube_watch_apply_list_end(struct kube_watch *w)
@@ -197,7 +195,7 @@ bool kube_watch_is_expired(struct json_object *status)
 static bool apply_error(struct kube_watch *w, struct json_object *status, struct err *err)
 {
 	struct json_object *code = kube_json_get(status, "code");
-	struct buf text = {0};
+	_cleanup_(buf_fini) struct buf text = {0};
 
 	w->expired = kube_watch_is_expired(status);
 	w->resumable = !w->expired;
@@ -205,9 +203,7 @@ static bool apply_error(struct kube_watch *w, struct json_object *status, struct
 						   .status = json_object_get_int(code),
 						   .body = status},
 			    &text);
-	(void)err_set(err, "%s", buf_str(&text));
-	buf_fini(&text);
-	return false;
+	return err_set(err, "%s", buf_str(&text));
 }
 
 /* In Table format, a watch event carries a Table with a single row. */
@@ -273,19 +269,13 @@ size_t kube_watch_consume_event(void *user, const uint8_t *data, size_t len, str
 
 bool kube_watch_apply_line(struct kube_watch *w, const char *line, size_t len, struct err *err)
 {
-	struct json_object *event;
-	enum json_tokener_error e;
-	bool ok;
+	_cleanup_(json_putp) struct json_object *event =
+		kube_json_parse_with(w->tokener, line, len);
+	enum json_tokener_error e = json_tokener_get_error(w->tokener);
 
-	event = kube_json_parse_with(w->tokener, line, len);
-	e = json_tokener_get_error(w->tokener);
-	if (e != json_tokener_success || !json_object_is_type(event, json_type_object)) {
-		json_object_put(event);
+	if (e != json_tokener_success || !json_object_is_type(event, json_type_object))
 		return err_set(err, "watch event is not JSON: %s",
 			       e == json_tokener_success ? "not an object"
 							 : json_tokener_error_desc(e));
-	}
-	ok = apply_event(w, event, err);
-	json_object_put(event);
-	return ok;
+	return apply_event(w, event, err);
 }

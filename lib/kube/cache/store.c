@@ -65,13 +65,12 @@ bool kube_store_mark_if_unchanged(struct kube_store *s, const char *key, uint64_
 	return true;
 }
 
-bool kube_store_mark(struct kube_store *s, const char *key)
+void kube_store_mark(struct kube_store *s, const char *key)
 {
 	struct entry *e = table_find(&s->entries, key);
 
 	if (e)
 		e->sweep = s->sweeps[e->partition];
-	return e;
 }
 
 void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, void *value,

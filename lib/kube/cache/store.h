@@ -22,9 +22,9 @@ uint64_t kube_store_version(const char *uid, const char *resource_version);
 bool kube_store_mark_if_unchanged(struct kube_store *s, const char *key, uint64_t version);
 /*
  * Marks the key as seen in the current list, whatever its version. Used to keep a cached object
- * whose update failed to decode. Returns false if the key is not stored.
+ * whose update failed to decode. Does nothing if the key is not stored.
  */
-bool kube_store_mark(struct kube_store *s, const char *key);
+void kube_store_mark(struct kube_store *s, const char *key);
 /* Stores a non-NULL value. Returns the previous value, which the caller frees, or NULL. */
 void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, void *value,
 		     uint64_t version);

@@ -314,11 +314,10 @@ static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 /* Reports whether the HTTP status rejects the watch's resourceVersion, as after a restart. */
 static bool has_expired_status(const struct kube_watch *w)
 {
-	struct json_object *status = w->status >= 500 ? error_parse(&w->error_body) : NULL;
-	bool expired = w->status == 410 || kube_watch_is_expired(status);
+	_cleanup_(json_putp) struct json_object *status =
+		w->status >= 500 ? error_parse(&w->error_body) : NULL;
 
-	json_object_put(status);
-	return expired;
+	return w->status == 410 || kube_watch_is_expired(status);
 }
 
 /* Reports whether the watch cannot resume from its resourceVersion. */
@@ -401,8 +400,6 @@ void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t r
 
 bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, size_t len)
 {
-	bool ok;
-
 	assert(w->state != KUBE_WATCH_WAIT && w->sent);
 	w->last_byte = now;
 	clear_probe(w);
@@ -414,13 +411,11 @@ bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, si
 	}
 	w->continuity.check_at = USEC_NEVER; /* A server that is behind the watch sends nothing. */
 	if (w->state == KUBE_WATCH_LIST)
-		ok = kube_page_recv(&w->page, data, len, on_item, w, &w->abort_reason);
-	else if (is_protobuf_event(w, data, len))
-		ok = pb_recv(&w->frame.rest, data, len, kube_watch_consume_event, w,
-			     &w->abort_reason);
-	else
-		ok = kube_frame_recv(&w->frame, data, len, on_line, w, &w->abort_reason);
-	return ok;
+		return kube_page_recv(&w->page, data, len, on_item, w, &w->abort_reason);
+	if (is_protobuf_event(w, data, len))
+		return pb_recv(&w->frame.rest, data, len, kube_watch_consume_event, w,
+			       &w->abort_reason);
+	return kube_frame_recv(&w->frame, data, len, on_line, w, &w->abort_reason);
 }
 
 void kube_watch_recv_end(struct kube_watch *w, usec_t now, const char *error)
