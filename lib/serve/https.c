@@ -532,12 +532,7 @@ static void serve_init_tls(struct serve *s, const struct serve_tls *tls)
  */
 static double sweep_interval(const struct serve *s)
 {
-	usec_t t = s->header_timeout;
-
-	if (s->body_timeout < t)
-		t = s->body_timeout;
-	if (s->reply_timeout < t)
-		t = s->reply_timeout;
+	usec_t t = MIN(s->header_timeout, MIN(s->body_timeout, s->reply_timeout));
 	double seconds = (double)t / 4 / (double)USEC_PER_SEC;
 
 	return MIN(seconds, SWEEP_MAX_S);

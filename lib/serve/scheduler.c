@@ -117,9 +117,7 @@ struct task *scheduler_next(struct scheduler *sched, usec_t now)
 
 void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration)
 {
-	if (source->penalty_until < since)
-		source->penalty_until = since;
-	source->penalty_until += duration;
+	source->penalty_until = MAX(source->penalty_until, since) + duration;
 }
 
 void scheduler_charge(struct scheduler *sched, struct task_source *source, usec_t now,
@@ -128,9 +126,7 @@ void scheduler_charge(struct scheduler *sched, struct task_source *source, usec_
 	usec_t started_at = now - elapsed;
 
 	scheduler_penalize(source, started_at, SCHEDULER_PENALTY_FACTOR * elapsed);
-	if (sched->pause_until < started_at)
-		sched->pause_until = started_at;
-	sched->pause_until += 2 * elapsed;
+	sched->pause_until = MAX(sched->pause_until, started_at) + 2 * elapsed;
 }
 
 usec_t scheduler_deadline(const struct scheduler *sched)
