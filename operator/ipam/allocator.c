@@ -56,24 +56,13 @@ struct allocation *allocator_lookup(const struct allocator *a, const char *key)
 
 static void sharing_group_add(struct allocator *a, const char *key, const struct ip *ip)
 {
-	struct sharing_group *s = table_find(&a->sharing_groups, key);
-
-	if (!s) {
-		s = xcalloc(1, sizeof(*s));
-		table_set(&a->sharing_groups, key, s);
-	}
+	struct sharing_group *s = table_ensure(&a->sharing_groups, key, sizeof(*s));
 	size_t at = ip_lower_bound(s->items, s->n, sizeof(*s->items), 0, ip);
 
 	ARRAY_GROW(s->items, s->n, s->cap);
 	memmove(&s->items[at + 1], &s->items[at], (s->n - at) * sizeof(*s->items));
 	s->items[at] = *ip;
 	s->n++;
-}
-
-static void sharing_group_free(struct sharing_group *s)
-{
-	free(s->items);
-	free(s);
 }
 
 static void sharing_group_del(struct allocator *a, const char *key, const struct ip *ip)
@@ -84,8 +73,10 @@ static void sharing_group_del(struct allocator *a, const char *key, const struct
 	assert(at < s->n && ip_eq(&s->items[at], ip));
 	s->n--;
 	memmove(&s->items[at], &s->items[at + 1], (s->n - at) * sizeof(*s->items));
-	if (s->n == 0)
-		sharing_group_free(table_del(&a->sharing_groups, key));
+	if (s->n == 0) {
+		free(s->items);
+		table_del(&a->sharing_groups, key);
+	}
 }
 
 /* ---- allocations ---- */
@@ -531,7 +522,6 @@ struct allocator *allocator_free(struct allocator *a)
 	assert(table_count(&a->sharing_groups) == 0);
 	allocator_free_pools(a);
 	allocator_free_claims(a);
-	table_fini(&a->by_ns);
 	table_fini(&a->allocations);
 	table_fini(&a->addresses);
 	table_fini(&a->sharing_groups);

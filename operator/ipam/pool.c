@@ -46,17 +46,8 @@ static void load_avoid(struct pool *p)
 /* Returns the index of the first avoided range that ends at or after ip, or n_avoid. */
 static size_t avoid_from(const struct pool *p, const struct ip *ip)
 {
-	size_t lo = 0, hi = p->n_avoid;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ip_cmp(&p->avoid[mid].last, ip) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return ip_lower_bound(p->avoid, p->n_avoid, sizeof(*p->avoid),
+			      offsetof(struct ip_range, last), ip);
 }
 
 /* ---- counting ---- */
@@ -126,7 +117,6 @@ static bool is_huge(const struct ip_range *r)
 void pool_init(struct pool *p, const struct config_pool *cfg, const struct network_ips *skipped)
 {
 	*p = (struct pool){.cfg = cfg, .skipped = skipped};
-	runs_init(&p->used);
 	load_avoid(p);
 	for (size_t i = 0; i < cfg->n_ranges; i++) {
 		const struct config_range *r = &cfg->ranges[i];

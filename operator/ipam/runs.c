@@ -15,11 +15,6 @@ struct run {
 	struct run *left, *right;
 };
 
-void runs_init(struct runs *r)
-{
-	*r = (struct runs){0};
-}
-
 void runs_fini(struct runs *r)
 {
 	/* Rotate left children away, so that no recursion or stack is needed. */
@@ -33,7 +28,7 @@ void runs_fini(struct runs *r)
 		next = n->right;
 		free(n);
 	}
-	runs_init(r);
+	*r = (struct runs){0};
 }
 
 /* The next number of a splitmix64 sequence. */

@@ -14,13 +14,13 @@
 
 struct run;
 
+/* A zeroed struct is an empty set. */
 struct runs {
 	struct run *root;
 	size_t count; /* number of runs */
 	uint64_t rng_state;
 };
 
-void runs_init(struct runs *r);
 void runs_fini(struct runs *r);
 /* Adds a range, which may overlap the set. */
 void runs_add(struct runs *r, const struct ip_range *range);

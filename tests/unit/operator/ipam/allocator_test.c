@@ -24,10 +24,9 @@ static void test_runs(void **state)
 {
 	struct ip_range r, found;
 	struct ip ip = ip_of("10.0.0.5");
-	struct runs runs;
+	struct runs runs = {0};
 
 	(void)state;
-	runs_init(&runs);
 	r = range_of("10.0.0.1", "10.0.0.4");
 	runs_add(&runs, &r);
 	r = range_of("10.0.0.6", "10.0.0.9");
