@@ -362,18 +362,15 @@ static void update_pending(struct assigner_pass *p, bool awaits_restore)
 		table_set(&as->pending, p->requester.key,
 			  table_del(&as->pending, p->requester.key));
 	}
-	uint64_t n_emitted = 0;
+	uint64_t hashes[ASSIGNER_EVENTS_MAX];
 
 	for (size_t i = 0; i < p->out->n_events; i++) {
-		uint64_t hash = pass_event_hash(&p->out->events[i]);
+		hashes[i] = pass_event_hash(&p->out->events[i]);
 
 		for (size_t j = 0; j < ARRAY_SIZE(pending->emitted); j++)
-			p->out->events[i].duplicate |= pending->emitted[j] == hash;
-		if (n_emitted < ARRAY_SIZE(pending->emitted))
-			pending->next[n_emitted++] = hash;
+			p->out->events[i].duplicate |= pending->emitted[j] == hashes[i];
 	}
-	if (n_emitted > 0)
-		memcpy(pending->emitted, pending->next, sizeof(pending->emitted));
+	memcpy(pending->emitted, hashes, p->out->n_events * sizeof(*hashes));
 }
 
 struct alloc_service assigner_requester(const struct service *svc, struct arena *a)

@@ -20,7 +20,7 @@ struct assigner {
 
 /* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
 struct pending_events {
-	uint64_t emitted[ASSIGNER_EVENTS_MAX], next[ASSIGNER_EVENTS_MAX];
+	uint64_t emitted[ASSIGNER_EVENTS_MAX];
 	bool is_unranked; /* see assigner_recall_pending() */
 };
 
