@@ -106,10 +106,8 @@ enum workload_kind workload_classify(struct json_object *workload, const char **
 
 bool pods_include_metallb_speaker(struct json_object *pods)
 {
-	const char *image;
-
 	json_for_each (pods, pod)
-		if (workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER)
+		if (workload_kind_of(pod) == WORKLOAD_METALLB_SPEAKER)
 			return true;
 	return false;
 }

@@ -343,10 +343,7 @@ static bool runs_image_of(const struct install_plan *p, struct json_object *depl
 {
 	if (str_eq(p->own_image, install_image_of(deployment, RENDER_CONTAINER)))
 		return true;
-	return json_int_at(deployment, "status", "observedGeneration") >=
-		       json_int_at(deployment, "metadata", "generation") &&
-	       json_int_at(deployment, "status", "updatedReplicas") >=
-		       json_int_at(deployment, "status", "replicas") &&
+	return !deployment_is_outdated(deployment) &&
 	       json_int_at(deployment, "status", "readyReplicas") > 0;
 }
 

@@ -112,10 +112,8 @@ void render_pods(struct json_object *template, const char *container,
 			    json_object_get(json_object_array_get_idx(extra, i)));
 	json_object_put(extra);
 	set_parsed(spec, "affinity", pods->affinity);
-	if (*pods->priority_class_name)
-		json_set(spec, "{'priorityClassName':%s}", pods->priority_class_name);
-	if (*pods->runtime_class_name)
-		json_set(spec, "{'runtimeClassName':%s}", pods->runtime_class_name);
+	json_set(spec, "{'priorityClassName'?:%s}", pods->priority_class_name);
+	json_set(spec, "{'runtimeClassName'?:%s}", pods->runtime_class_name);
 	if (pods->annotations.n > 0)
 		add_labels(render_at(template, "metadata.annotations"), &pods->annotations);
 	if (container_spec)
@@ -489,10 +487,8 @@ void render_webhook_policy(struct json_object *source, const char *ns, struct re
 			json_set(render_at(o, "spec"),
 				 "{'policyTypes':['Ingress', 'Egress'], 'egress':%p}",
 				 json_object_get(egress));
-	json_set(render_at(o, "metadata"),
-		 "{'ownerReferences':[{'apiVersion':'networking.k8s.io/v1', 'kind':'NetworkPolicy',"
-		 " 'name':%s, 'uid':%s}]}",
-		 kube_meta_str(source, "name"), kube_meta_str(source, "uid"));
+	kube_set_owner(render_at(o, "metadata"), &kube_networkpolicies,
+		       kube_meta_str(source, "name"), kube_meta_str(source, "uid"));
 	out->n = 0;
 	add(out, &kube_networkpolicies, ns, NULL, o);
 }

@@ -98,14 +98,13 @@ const char *pod_target_node(struct json_object *pod)
 void *speaker_pod_decode(struct json_object *o, struct err *err)
 {
 	struct speaker_pod *p = xcalloc(1, sizeof(*p));
-	const char *image;
 
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
 	p->node = xstrdup(pod_target_node(o));
 	p->not_ready_reason = pod_not_ready_reason(o);
 	p->ready = !*p->not_ready_reason;
-	p->runs_metallb = workload_classify(o, &image) == WORKLOAD_METALLB_SPEAKER;
+	p->runs_metallb = workload_kind_of(o) == WORKLOAD_METALLB_SPEAKER;
 	return p;
 }
 

@@ -241,10 +241,8 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 
 static void refresh_objects(struct speakers *s)
 {
-	const struct setting *set = settings_find(s->spec.settings);
-
 	s->plan.crds_attempted = crds_were_attempted(s->spec.crds);
-	s->plan.metallb = set ? set->metallb : NULL;
+	s->plan.metallb = settings_metallb(s->spec.settings);
 	for (size_t i = 0; i < s->plan.n_objects; i++) {
 		struct install_object *o = &s->plan.objects[i];
 
@@ -254,19 +252,12 @@ static void refresh_objects(struct speakers *s)
 	}
 }
 
-/* Refreshes the plan's inputs from the caches. The caller frees *pods after using the plan. */
-static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods, usec_t now)
+/* Refreshes the plan's inputs from the caches. The list of pods is allocated in `a`. */
+static void refresh_inputs(struct speakers *s, struct arena *a, usec_t now)
 {
-	const struct kube_store *store = kube_informer_store(s->pods);
-	size_t pos = 0;
-
 	refresh_objects(s);
 	refresh_rollout(s, now);
-	s->plan.n_pods = kube_store_count(store);
-	*pods = xcalloc(s->plan.n_pods + 1, sizeof(**pods));
-	for (size_t i = 0; i < s->plan.n_pods; i++)
-		(*pods)[i] = kube_store_next(store, &pos, NULL);
-	s->plan.pods = *pods;
+	s->plan.pods = kube_store_list(kube_informer_store(s->pods), a, &s->plan.n_pods);
 }
 
 /* ---- status ---- */
@@ -473,11 +464,11 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 {
 	struct speakers *s = user;
 	enum install_task_id task = task_of(key);
-	_cleanup_free_ const struct speaker_pod **pods = NULL;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
 
 	if (!settings_are_synced(s->spec.settings))
 		return; /* speakers_enqueue() is called once the settings have synced. */
-	refresh_inputs(s, &pods, now);
+	refresh_inputs(s, a, now);
 	if (task != TASK_COUNT)
 		next_step(s, task, now, step);
 	else

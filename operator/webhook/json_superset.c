@@ -70,12 +70,9 @@ static bool list_has_extra_entries(struct json_object *actual, struct json_objec
 		return false;
 	if (json_length(actual) > json_object_array_length(desired))
 		return true;
-	for (size_t i = 0; i < json_object_array_length(desired); i++) {
-		struct json_object *w = json_object_array_get_idx(desired, i);
-
+	json_for_each (desired, w)
 		if (json_has_extra_entries(json_find(actual, "name", kube_json_str(w, "name")), w))
 			return true;
-	}
 	return false;
 }
 
@@ -98,9 +95,7 @@ bool json_has_extra_entries(struct json_object *actual, struct json_object *desi
 		return true; /* The API server does not default limits. */
 	json_object_object_foreach(desired, key, value)
 	{
-		struct json_object *v = NULL;
-
-		if (json_object_object_get_ex(actual, key, &v) && json_has_extra_entries(v, value))
+		if (json_has_extra_entries(kube_json_get(actual, key), value))
 			return true;
 	}
 	return false;

@@ -167,17 +167,16 @@ static void check_immutable(struct json_object *request, enum api_kind kind,
 	struct json_object *object = review_get(request, "object", json_type_object);
 	struct json_object *old = review_get(request, "oldObject", json_type_object);
 	struct json_object *new_value =
-		review_get(review_get(object, "spec", json_type_object), name, json_type_boolean);
+		review_get(kube_json_get(object, "spec"), name, json_type_boolean);
 	struct json_object *old_value =
-		review_get(review_get(old, "spec", json_type_object), name, json_type_boolean);
-	struct json_object *meta = review_get(object, "metadata", json_type_object);
+		review_get(kube_json_get(old, "spec"), name, json_type_boolean);
 
 	if (kind == API_BGPPEER && new_value && old_value &&
 	    json_object_get_boolean(new_value) != json_object_get_boolean(old_value))
 		admit_deny(res, 403,
 			   "BGPPeer %s/%s: spec.%s: cannot be changed once it is set; delete and "
 			   "recreate the BGPPeer",
-			   kube_json_str(meta, "namespace"), kube_json_str(meta, "name"), name);
+			   kube_meta_str(object, "namespace"), kube_meta_str(object, "name"), name);
 }
 
 static bool same_member(struct json_object *a, struct json_object *b, const char *name)
