@@ -25,7 +25,6 @@ static void *decode(struct json_object *o, struct err *err)
 	struct setting *s = xcalloc(1, sizeof(*s));
 
 	s->metallb = (struct metallb *)(void *)decoded;
-	s->name = xstrdup(kube_meta_str(o, "name"));
 	s->has_image = *json_str_at(o, "spec", "image");
 	return s;
 }
@@ -35,7 +34,6 @@ static void free_value(void *value)
 	struct setting *s = value;
 
 	arena_free(s->metallb->obj.arena);
-	free(s->name);
 	free(s);
 }
 

@@ -17,7 +17,6 @@ struct settings;
 /* One MetalLB resource. */
 struct setting {
 	struct metallb *metallb;
-	char *name;
 	bool has_image; /* The ignored field spec.image is set. */
 };
 

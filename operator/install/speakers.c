@@ -411,8 +411,7 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 		is_known = evaluate_status(s, set, now, &st);
 		step->requeue_at = next_deadline(&s->plan, now);
 	} else {
-		install_evaluate(&(struct install_observed){.wrong_name = set->name, .note = ""},
-				 &st);
+		install_evaluate(&(struct install_observed){.wrong_name = name, .note = ""}, &st);
 	}
 	if (is_known &&
 	    install_patch(set->metallb, &st, &extra_conditions, clock_wall(), &step->body)) {
@@ -436,7 +435,7 @@ static void enqueue_statuses(struct speakers *s)
 	size_t pos = 0;
 
 	while ((set = kube_store_next(store, &pos, NULL)))
-		writer_enqueue(s->writer, set->name);
+		writer_enqueue(s->writer, set->metallb->obj.meta.name);
 }
 
 static void next_step(struct speakers *s, enum install_task_id task, usec_t now,
