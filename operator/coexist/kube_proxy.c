@@ -166,7 +166,7 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 			       struct err *err)
 {
 	const char *old;
-	json_object *conf = find_config(configmap, key, &old, err);
+	_cleanup_(json_putp) json_object *conf = find_config(configmap, key, &old, err);
 	struct err parse_error;
 
 	if (!conf)
@@ -174,12 +174,10 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 	buf_clear(text);
 	edit(old, conf, text);
 	set_strict(conf);
-	json_object *edited = yaml_parse_lenient(buf_str(text), text->len, &parse_error);
-	bool ok = edited && json_object_equal(edited, conf);
+	_cleanup_(json_putp) json_object *edited =
+		yaml_parse_lenient(buf_str(text), text->len, &parse_error);
 
-	json_object_put(edited);
-	json_object_put(conf);
-	return ok ||
+	return (edited && json_object_equal(edited, conf)) ||
 	       err_set(err,
 		       "%s cannot be edited automatically: set ipvs.strictARP to true manually",
 		       *key);

@@ -23,11 +23,9 @@ struct proxy_watch {
 
 static enum kube_proxy_arp check_config(struct json_object *map)
 {
-	struct buf mode = {0};
-	enum kube_proxy_arp arp = map ? kube_proxy_check(map, &mode) : KUBE_PROXY_UNKNOWN;
+	_cleanup_(buf_fini) struct buf mode = {0};
 
-	buf_fini(&mode);
-	return arp;
+	return map ? kube_proxy_check(map, &mode) : KUBE_PROXY_UNKNOWN;
 }
 
 static void on_change(void *user, const char *key, void *before, void *after)

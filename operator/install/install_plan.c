@@ -309,9 +309,8 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 				 const struct render_deployment *d)
 {
 	struct install_object *o = find(p, &kube_deployments, d->name);
-	struct json_object *json;
+	_cleanup_(json_putp) struct json_object *json = NULL;
 	struct render_object desired;
-	bool planned;
 
 	if (!o || !o->live || render_is_unmanaged(o->live))
 		return false;
@@ -320,7 +319,6 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 		return false;
 	if (render_restore_patch(p->metallb, d, o->live, &step->body)) {
 		step->state_hash = hash_text(HASH_START, render_text(json));
-		json_object_put(json);
 		return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 				    "restoring overridden fields");
 	}
@@ -329,10 +327,7 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 	snprintf(desired.checksum, sizeof(desired.checksum), "%s",
 		 render_annotation(json, RENDER_CHECKSUM));
 	/* Extra list entries are not drift, because the administrator manages the Deployment. */
-	planned =
-		*desired.checksum ? apply_overrides(p, step, o, &desired) : apply(p, step, o, json);
-	json_object_put(json);
-	return planned;
+	return *desired.checksum ? apply_overrides(p, step, o, &desired) : apply(p, step, o, json);
 }
 
 /*

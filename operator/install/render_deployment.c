@@ -109,7 +109,8 @@ static bool has_no_overrides(const struct metallb *m, const struct render_deploy
 static char *save_original_values(const struct metallb *m, const struct render_deployment *d,
 				  struct json_object *live)
 {
-	struct json_object *before = original_values(live), *saved = json_new("{}");
+	_cleanup_(json_putp) struct json_object *before = original_values(live);
+	_cleanup_(json_putp) struct json_object *saved = json_new("{}");
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		const struct field *f = &fields[i];
@@ -121,11 +122,7 @@ static char *save_original_values(const struct metallb *m, const struct render_d
 			value = kube_json_get(parent_of(f, live, d->container), f->name);
 		json_set(saved, "{%s:%p}", f->name, json_object_get(value));
 	}
-	char *text = xstrdup(render_text(saved));
-
-	json_object_put(before);
-	json_object_put(saved);
-	return text;
+	return xstrdup(render_text(saved));
 }
 
 static void add_container(struct json_object *spec, const struct metallb *m,

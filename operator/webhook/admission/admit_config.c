@@ -14,11 +14,6 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
-static void config_freep(struct config **c)
-{
-	*c = config_free(*c);
-}
-
 static void report_freep(struct config_report **r)
 {
 	*r = config_report_free(*r);

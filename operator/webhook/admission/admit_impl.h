@@ -7,6 +7,11 @@
 
 #include "operator/webhook/admission/admit.h"
 
+static inline void config_freep(struct config **c)
+{
+	*c = config_free(*c);
+}
+
 /* Denies the request and appends a reason, separated by "; ". Returns false. */
 bool admit_deny(struct admit_result *res, int code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));

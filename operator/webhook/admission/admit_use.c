@@ -12,11 +12,6 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
-static void config_freep(struct config **c)
-{
-	*c = config_free(*c);
-}
-
 static bool may_revoke(const struct ipaddresspool *object, const struct ipaddresspool *old)
 {
 	return !object || !strs_equal(&object->addresses, &old->addresses) ||
