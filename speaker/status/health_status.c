@@ -7,14 +7,6 @@
 #include "metallb/json.h"
 #include "metallb/kube.h"
 
-json_object *health_status_item(json_object *o, const char *key, size_t i)
-{
-	json_object *list = kube_json_get(o, key);
-
-	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
-							  : NULL;
-}
-
 static bool same_field(json_object *a, json_object *b, const char *key)
 {
 	return json_object_equal(kube_json_get(a, key), kube_json_get(b, key));
@@ -23,8 +15,8 @@ static bool same_field(json_object *a, json_object *b, const char *key)
 static bool same_condition(json_object *a, json_object *b)
 {
 	for (size_t i = 0;; i++) {
-		json_object *x = health_status_item(a, "faults", i);
-		json_object *y = health_status_item(b, "faults", i);
+		json_object *x = json_item(kube_json_get(a, "faults"), i);
+		json_object *y = json_item(kube_json_get(b, "faults"), i);
 
 		if (!x && !y)
 			return same_field(a, b, "state");
@@ -47,30 +39,20 @@ static void set_transition(json_object *entry, json_object *old, usec_t wall)
 	json_set(entry, "{'lastTransitionTime':%s}", since);
 }
 
-static json_object *find_peer(json_object *report, json_object *desired)
-{
-	json_object *peer;
-
-	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
-		if (same_field(peer, desired, "node"))
-			break;
-	return peer;
-}
-
 static void set_peer_transitions(json_object *report, json_object *published, usec_t wall)
 {
-	json_object *peer;
+	json_object *peers = kube_json_get(report, "peers"), *peer;
 
-	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++) {
-		json_object *old = find_peer(published, peer);
+	for (size_t i = 0; (peer = json_item(peers, i)); i++) {
+		json_object *old = json_find(kube_json_get(published, "peers"), "node",
+					     kube_json_str(peer, "node"));
 
 		/*
 		 * Keep the published entry while a peer is Suspect. That state ends within the
 		 * detection timeout, and packet loss must not cause API writes.
 		 */
 		if (old && health_entry_decode(peer).state == NODE_SUSPECT) {
-			json_object_array_put_idx(kube_json_get(report, "peers"), i,
-						  json_object_get(old));
+			json_object_array_put_idx(peers, i, json_object_get(old));
 			continue;
 		}
 		set_transition(peer, old, wall);

@@ -23,7 +23,4 @@ struct health_status {
 bool health_status_update(struct health_status *s, json_object *report, usec_t wall);
 void health_status_fini(struct health_status *s);
 
-/* Returns element i (borrowed) of the array o[key], or NULL if there is no such element. */
-json_object *health_status_item(json_object *o, const char *key, size_t i);
-
 #endif

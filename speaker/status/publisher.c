@@ -107,21 +107,19 @@ static void on_poll(struct ev_loop *loop, ev_timer *w, int revents)
 
 static void set_node_metrics(const struct publisher *p, const char *node, json_object *entry)
 {
-	json_object *fault;
-
 	metric_set(p->states, METRIC_VALUES(node, kube_json_str(entry, "state")), 1);
-	for (size_t i = 0; (fault = health_status_item(entry, "faults", i)); i++)
+	json_for_each (kube_json_get(entry, "faults"), fault)
 		metric_set(p->faults, METRIC_VALUES(node, kube_json_str(fault, "type")), 1);
 }
 
 void publisher_sync_metrics(const struct publisher *p)
 {
-	json_object *report = plan_health_report(p->o.plan, false), *peer;
+	json_object *report = plan_health_report(p->o.plan, false);
 
 	metric_clear(p->states);
 	metric_clear(p->faults);
 	set_node_metrics(p, p->o.node, report);
-	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
+	json_for_each (kube_json_get(report, "peers"), peer)
 		set_node_metrics(p, kube_json_str(peer, "node"), peer);
 	metric_clear(p->vip_faults);
 	vip_faults_report(&plan_context(p->o.plan)->vip_faults, SIZE_MAX, report);

@@ -39,9 +39,9 @@ static void test_only_transitions_are_written(void **state)
 	assert_true(update(&s, 41, "Down"));
 	assert_string_equal(kube_json_str(s.published, "lastTransitionTime"),
 			    "1970-01-01T00:00:01Z");
-	assert_string_equal(
-		kube_json_str(health_status_item(s.published, "peers", 0), "lastTransitionTime"),
-		"1970-01-01T00:00:41Z");
+	assert_string_equal(kube_json_str(json_item(kube_json_get(s.published, "peers"), 0),
+					  "lastTransitionTime"),
+			    "1970-01-01T00:00:41Z");
 	health_status_fini(&s);
 }
 
