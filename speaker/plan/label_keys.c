@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/label_keys.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 #include "metallb/announce.h"
 #include "metallb/labels.h"
@@ -18,17 +18,11 @@ struct key_set {
 static void add(struct key_set *set, const char *key)
 {
 	struct err err;
-	size_t at = 0;
 
-	while (at < set->n && strcmp(set->items[at], key) < 0)
-		at++;
-	if (set->n > LABEL_KEYS_MAX || (at < set->n && strcmp(set->items[at], key) == 0) ||
-	    /* Skip invalid keys, which configuration validation rejects. */
-	    !label_check_key(key, &err))
-		return;
-	memmove(&set->items[at + 1], &set->items[at], (set->n - at) * sizeof(*set->items));
-	set->items[at] = key;
-	set->n++;
+	/* Skip invalid keys, which configuration validation rejects. */
+	if (set->n <= LABEL_KEYS_MAX && !strs_contains(&(struct strs){set->items, set->n}, key) &&
+	    label_check_key(key, &err))
+		set->items[set->n++] = key;
 }
 
 static void add_selector(struct key_set *set, const struct selector *s)
@@ -60,6 +54,7 @@ bool label_keys_update(struct label_keys *l, const struct cache *cache,
 		add_advertisement(&set, adv);
 	for (size_t i = 0; i < applied->n; i++)
 		add_advertisement(&set, (const void *)applied->items[i]);
+	qsort(set.items, set.n, sizeof(*set.items), strs_item_cmp);
 	keys = set.n > LABEL_KEYS_MAX ? (struct strs){all_keys, 1}
 				      : (struct strs){set.items, set.n};
 	if (strs_equal(&keys, &l->keys))

@@ -308,25 +308,16 @@ static void interfaces_narrow(const struct election_context *c, struct responder
 	entry->all_interfaces = false;
 }
 
-static struct ip cluster_ipv4_of(const struct service *svc)
-{
-	struct ip ip;
-
-	for (size_t i = 0; i < svc->cluster_ips.n; i++)
-		if (ip_parse(svc->cluster_ips.items[i], &ip) && ip.family == IP_V4)
-			return ip;
-	return (struct ip){0};
-}
-
 static void responder_update(const struct election_context *c, bool probe)
 {
 	struct responder *r = c->v->ctx->responder;
 	const struct vip *vip = &c->e->vip;
+	const struct strs *cluster_ips = &c->v->in->svc->cluster_ips;
 	struct responder_entry entry = {.ip = vip->ip,
 					.all_interfaces = c->v->l2->all_interfaces,
 					.interfaces = c->v->l2->interfaces,
 					.proxy = vip->state == VIP_PROXY,
-					.cluster_ip = cluster_ipv4_of(c->v->in->svc)};
+					.cluster_ip = strs_first_ip(cluster_ips, IP_V4)};
 	const char *link;
 
 	if (entry.all_interfaces)
