@@ -69,4 +69,10 @@ struct plan_context {
 	unsigned changes;    /* pending enum plan_change bits; see plan_take_changes() */
 };
 
+/* Returns this speaker's Pod, or NULL if it is not cached. */
+static inline const struct pod *plan_own_pod(const struct plan_context *ctx)
+{
+	return cache_find(ctx->cache, API_POD, ctx->opt->ns, ctx->opt->pod_name);
+}
+
 #endif

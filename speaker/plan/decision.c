@@ -131,6 +131,14 @@ bool decision_is_gateway(const struct announce_decision *d, const struct ip *ip)
 		announce_reason_of(d, ANNOUNCE_BGP, i) == ANNOUNCE_DEFAULT_GATEWAY);
 }
 
+bool decision_is_elected(const struct announce_decision *d, const char *node)
+{
+	for (size_t i = 0; i < d->l2.n_ips; i++)
+		if (d->l2.ips[i].winner && strcmp(d->l2.ips[i].winner, node) == 0)
+			return true;
+	return false;
+}
+
 static bool node_same(const char *a, const char *b)
 {
 	return a && b ? strcmp(a, b) == 0 : a == b;

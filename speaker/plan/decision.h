@@ -57,6 +57,8 @@ bool decision_find_ip(const struct announce_decision *d, const struct ip *ip, si
 /* Reports whether the VIP is withheld as this node's default gateway. `d` may be NULL. */
 bool decision_is_gateway(const struct announce_decision *d, const struct ip *ip);
 
+/* Reports whether the node owns one of the Service's VIPs. */
+bool decision_is_elected(const struct announce_decision *d, const char *node);
 /* Reports whether two decisions have the same VIPs in the same order. */
 bool decision_same_ips(const struct announce_decision *a, const struct announce_decision *b);
 /* Reports whether any VIP spreads connections across nodes. `d` may be NULL. */

@@ -137,7 +137,7 @@ void lifecycle_pass_done(struct plan *p)
 static bool stops_rollout(struct plan *p)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	const struct pod *own = own_pod(p);
+	const struct pod *own = plan_own_pod(&p->ctx);
 	size_t n;
 	const struct pod *const *pods = cache_list(p->ctx.cache, API_POD, a, &n);
 	bool stops = p->skips_objects && own && restart_note_is_replacing(own, pods, n);

@@ -58,11 +58,6 @@ static inline bool waits_until(struct plan *p, usec_t deadline)
 	return p->now < deadline;
 }
 
-static inline const struct pod *own_pod(const struct plan *p)
-{
-	return cache_find(p->ctx.cache, API_POD, p->ctx.opt->ns, p->ctx.opt->pod_name);
-}
-
 /* Withdraws all announcements, or resumes them if `reason` is NULL. */
 void plan_set_withdraw(struct plan *p, const char *reason);
 

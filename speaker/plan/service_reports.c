@@ -232,9 +232,8 @@ void services_l2_status_added(struct services *s, const char *key, const char *n
 
 	if (!applied_decision_replies_l2(applied) || strcmp(node, s->ctx->opt->node_name) == 0)
 		return;
-	for (size_t i = 0; i < applied->d.l2.n_ips; i++)
-		if (applied->d.l2.ips[i].winner && strcmp(applied->d.l2.ips[i].winner, node) == 0)
-			return; /* The node owns another VIP of the Service. */
+	if (decision_is_elected(&applied->d, node))
+		return; /* The node owns another VIP of the Service. */
 	if (!applied->conflicting_owners)
 		applied->conflicting_owners = xcalloc(1, sizeof(struct table));
 	table_ensure(applied->conflicting_owners, node, sizeof(bool));

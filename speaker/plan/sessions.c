@@ -616,8 +616,7 @@ void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct 
 
 void sessions_format_takeover_note(const struct sessions *s, struct buf *out)
 {
-	const struct speaker_options *opt = s->ctx->opt;
-	const struct pod *pod = cache_find(s->ctx->cache, API_POD, opt->ns, opt->pod_name);
+	const struct pod *pod = plan_own_pod(s->ctx);
 
 	for (size_t i = 0; pod && sessions_need_restart_note(s) && i < s->router->n_peers; i++) {
 		if (bgp_peer_is_taking_over(s->router->peers[i])) {

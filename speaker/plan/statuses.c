@@ -89,15 +89,6 @@ static bool belongs_to(const struct service_status *s, const char *node)
 	return node && strcmp(statuses_node_of(&s->obj), node) == 0;
 }
 
-/* Reports whether the node owns one of the Service's VIPs. */
-static bool is_elected(const struct announce_l2 *l2, const char *node)
-{
-	for (size_t i = 0; i < l2->n_ips; i++)
-		if (l2->ips[i].winner && strcmp(l2->ips[i].winner, node) == 0)
-			return true;
-	return false;
-}
-
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a)
 {
 	struct multimap_list list =
@@ -263,7 +254,7 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 			*found = s;
 		} else if (belongs_to(s, own) ||
 			   (target->proto->is_layer2 && want->node &&
-			    !is_elected(&applied->d.l2, statuses_node_of(&s->obj)) &&
+			    !decision_is_elected(&applied->d, statuses_node_of(&s->obj)) &&
 			    !is_conflicting_owner(st, applied, s))) {
 			return s;
 		}
@@ -274,8 +265,7 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 static void create(const struct statuses *st, const struct desired_status *want,
 		   const struct status_target *target, struct write_request *step)
 {
-	const struct speaker_options *opt = st->ctx->opt;
-	const struct pod *pod = cache_find(st->ctx->cache, API_POD, opt->ns, opt->pod_name);
+	const struct pod *pod = plan_own_pod(st->ctx);
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 
 	if (!pod) /* An object without an owner would never be garbage-collected. */

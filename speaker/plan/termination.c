@@ -16,11 +16,6 @@
 #define EXIT_TIMEOUT     (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
 #define DRAIN_TIMEOUT    (25 * USEC_PER_SEC)    /* from the signal */
 
-static const struct pod *own_pod(const struct plan_context *ctx)
-{
-	return cache_find(ctx->cache, API_POD, ctx->opt->ns, ctx->opt->pod_name);
-}
-
 static usec_t wait_time(const struct pod *pod)
 {
 	if (!pod || pod->termination_grace_s <= 3 * WAIT_MIN / USEC_PER_SEC)
@@ -33,7 +28,7 @@ static usec_t wait_time(const struct pod *pod)
 void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now)
 {
 	*t = (struct termination){
-		.begun_at = now, .give_up_at = now + wait_time(own_pod(ctx)), .read_at = now};
+		.begun_at = now, .give_up_at = now + wait_time(plan_own_pod(ctx)), .read_at = now};
 }
 
 static bool is_pending(const struct termination *t)
@@ -56,7 +51,7 @@ bool termination_tick(struct termination *t, const struct plan_context *ctx, use
 {
 	if (!is_pending(t))
 		return false;
-	const struct pod *pod = own_pod(ctx);
+	const struct pod *pod = plan_own_pod(ctx);
 	const struct node *node = cache_find(ctx->cache, API_NODE, NULL, ctx->opt->node_name);
 
 	/* A force-deleted pod disappears immediately. */
@@ -80,7 +75,7 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 
 	if (!is_pending(t) || (!*uid && result->status != 404))
 		return;
-	const struct pod *pod = own_pod(ctx);
+	const struct pod *pod = plan_own_pod(ctx);
 
 	if (!*uid || *kube_meta_str(result->body, "deletionTimestamp") ||
 	    (pod && strcmp(uid, pod->obj.meta.uid) != 0))
