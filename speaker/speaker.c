@@ -358,7 +358,7 @@ static void on_address_claim(void *user, const struct address_claim *claim)
 	step_request(s);
 }
 
-static void on_l2_error_change(void *user)
+static void on_problem(void *user)
 {
 	speaker_state_write(user);
 }
@@ -371,7 +371,7 @@ static void on_probe(void *user, const struct responder_probe *result)
 	step_request(s);
 }
 
-static void on_members(void *user)
+static void on_input(void *user)
 {
 	step_request(user);
 }
@@ -424,16 +424,6 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 				    frrk8s_is_blocked(s->frrk8s) ? text : NULL);
 	speaker_state_write(s);
 	step_request(s);
-}
-
-static void on_frrk8s_change(void *user)
-{
-	step_request(user);
-}
-
-static void on_dataplane_problem(void *user)
-{
-	speaker_state_write(user);
 }
 
 static void on_restart_note(void *user, const struct restart_note *note)
@@ -522,13 +512,13 @@ static void setup_session_status(struct speaker *s)
 {
 	struct session_status_spec spec = {.opt = s->opt,
 					   .cache = s->cache,
+					   .router = router_of(s),
 					   .random = &random_system,
 					   .enqueue = on_session,
 					   .user = s};
 
 	if (!subscriptions_have_bgp_sessions(s->opt, router_of(s)))
 		return;
-	spec.router = router_of(s);
 	s->session_status = session_status_new(&spec);
 	struct writer_spec writer_spec = session_status_writer_spec(s->session_status);
 
@@ -573,7 +563,7 @@ static void setup_bgp(struct speaker *s)
 static void setup_engines(struct speaker *s, const struct exclude *exclude)
 {
 	struct responder_options responder = {s->opt->refresh_interval, &random_system};
-	struct l2_callbacks l2 = {on_address_claim, on_probe, s, on_l2_error_change};
+	struct l2_callbacks l2 = {on_address_claim, on_probe, s, on_problem};
 
 	s->responder = responder_new(&responder);
 	s->l2 = l2_io_new(s->loop, s->responder, &l2);
@@ -596,7 +586,7 @@ static void setup_plan(struct speaker *s)
 		.list_failed = list_failed,
 		.user = s,
 	};
-	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_change, s};
+	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_input, s};
 	struct restart_note_io_options note = {s->client, s->opt, s->watched.state_name,
 					       on_restart_note, s};
 
@@ -615,7 +605,7 @@ static void setup_plan(struct speaker *s)
 /* Reads the interfaces before gossip makes this speaker visible to its peers. */
 static bool setup_network(struct speaker *s, struct err *err)
 {
-	struct members_io_options members = {s->opt, s->plan, s->links, on_members, s};
+	struct members_io_options members = {s->opt, s->plan, s->links, on_input, s};
 	int r = netlink_new(s->loop, s->links, on_links, s, &s->netlink);
 
 	if (r < 0)
@@ -650,9 +640,9 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 	speaker_setup_config_state(s);
 	setup_engines(s, exclude);
 	setup_plan(s);
-	s->dataplane = dataplane_new(
-		loop, &(struct dataplane_options){opt, s->plan, s->links, on_dataplane_problem, s,
-						  helper_data_plane_channel()});
+	s->dataplane =
+		dataplane_new(loop, &(struct dataplane_options){opt, s->plan, s->links, on_problem,
+								s, helper_data_plane_channel()});
 	if (!setup_network(s, err)) {
 		speaker_free(s);
 		return false;
