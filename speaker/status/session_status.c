@@ -24,8 +24,8 @@ struct peer_state {
 				   time */
 	usec_t since;
 	char down_reason[BGP_TEXT_MAX]; /* why the session last went down */
-	bool written;
-	usec_t written_at, backoff, due; /* `due` is 0 if no write is scheduled. */
+	usec_t written_at, backoff;     /* 0 before the first write */
+	usec_t due;                     /* 0 if no write is scheduled */
 };
 
 struct session_status {
@@ -103,10 +103,9 @@ void session_status_changed(struct session_status *s, const struct bgp_session_s
 
 static const char *address_format(const struct bgp_peer_status *st, struct arena *a)
 {
-	bool found = st->address.family != IP_NONE;
 	char text[IP_STR_MAX];
 
-	if (!found)
+	if (st->address.family == IP_NONE)
 		return arena_strdup(a, st->interface);
 	ip_format(&st->address, text);
 	return ip_is_link_local(&st->address) && st->interface[0]
@@ -212,23 +211,17 @@ static bool is_due(const struct session_status *s, struct peer_state *ps, usec_t
 {
 	size_t nodes = kube_store_count(cache_store(s->spec.cache, API_NODE));
 
-	if (ps->due == 0) {
-		usec_t from = ps->written && ps->written_at + ps->backoff > now
-				      ? ps->written_at + ps->backoff
-				      : now;
-
-		ps->due = from +
+	if (ps->due == 0)
+		ps->due = MAX(ps->written_at + ps->backoff, now) +
 			  random_below(s->spec.random, (uint32_t)(nodes * JITTER_PER_NODE) + 1);
-	}
 	if (now < ps->due) {
 		step->requeue_at = ps->due;
 		return false;
 	}
-	if (!ps->written || now - ps->written_at > 2 * ps->backoff)
+	if (ps->backoff == 0 || now - ps->written_at > 2 * ps->backoff)
 		ps->backoff = WRITE_BACKOFF_MIN;
-	else if (ps->backoff < WRITE_BACKOFF_MAX)
+	else
 		ps->backoff = MIN(2 * ps->backoff, WRITE_BACKOFF_MAX);
-	ps->written = true;
 	ps->written_at = now;
 	ps->due = 0;
 	return true;
