@@ -61,8 +61,8 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 static void note_read(struct restart_note_io *io, struct json_object *state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct json_object *meta = kube_json_get(state, "metadata");
-	const char *note = kube_json_str(kube_json_get(meta, "annotations"), NOTE_ANNOTATION);
+	const char *note =
+		kube_json_str(json_at(state, "metadata", "annotations"), NOTE_ANNOTATION);
 	const struct pod *pod = own_pod(io);
 	struct restart_note previous = restart_note_parse(note, pod ? pod->obj.meta.created : 0, a);
 

@@ -116,7 +116,7 @@ static const char *verb_name(enum write_verb verb)
 static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube_result *result)
 {
 	bool deleted = verb == WRITER_DELETE && result->status == 404;
-	json_object *in_flight = f->in_flight;
+	_cleanup_(json_putp) json_object *in_flight = f->in_flight;
 
 	f->in_flight = NULL;
 	if (result->ok || deleted) {
@@ -136,17 +136,15 @@ static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube
 		log_warn("failed to write FRRConfiguration, retrying", "name", f->name, "error",
 			 result->message, NULL);
 	}
-	json_object_put(in_flight);
 }
 
 static void spec_log(json_object *spec)
 {
-	json_object *masked = spec ? frr_configuration_redacted(spec) : NULL;
+	_cleanup_(json_putp) json_object *masked = spec ? frr_configuration_redacted(spec) : NULL;
 
 	log_debug("FRRConfiguration", "spec",
 		  masked ? json_object_to_json_string_ext(masked, JSON_C_TO_STRING_PLAIN) : "",
 		  NULL);
-	json_object_put(masked);
 }
 
 static void next_object(struct frrk8s *f, usec_t now, struct write_request *step)
@@ -187,14 +185,13 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 		.node_labels = node ? &node->obj.meta.labels : NULL,
 		.pass_secrets = f->o.opt->frrk8s_passthrough || strcmp(f->ns, f->o.opt->ns) == 0,
 	};
-	json_object *spec = frr_configuration_spec(&in);
+	_cleanup_(json_putp) json_object *spec = frr_configuration_spec(&in);
 
 	if (frr_sync_set_desired(&f->sync, spec))
 		writer_enqueue(f->writer, KEY_OBJECT);
 	rejection_update(f);
 	if (f->problem && n_peers > 0)
 		f->o.on_problem(f->o.user, f->problem_reason, f->problem);
-	json_object_put(spec);
 }
 
 const char *frrk8s_problem(const struct frrk8s *f)

@@ -98,7 +98,6 @@ void frr_rejections_clear(struct frr_rejections *r)
 {
 	table_fini(&r->sessions);
 	table_fini(&r->removals);
-	*r = (struct frr_rejections){0};
 }
 
 void frr_rejections_add(struct frr_rejections *r, json_object *rejected, json_object *accepted,

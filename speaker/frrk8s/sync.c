@@ -131,10 +131,8 @@ usec_t frr_sync_tick(struct frr_sync *s, usec_t now)
 
 bool frr_object_is_ours(struct json_object *object)
 {
-	struct json_object *annotations =
-		kube_json_get(kube_json_get(object, "metadata"), "annotations");
-
-	return strcmp(kube_json_str(annotations, FRR_WRITER_ANNOTATION), FRR_WRITER) == 0;
+	return json_is(json_at(object, "metadata", "annotations"), FRR_WRITER_ANNOTATION,
+		       FRR_WRITER);
 }
 
 bool frr_object_is_from_speaker(struct json_object *object)
