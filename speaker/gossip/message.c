@@ -366,13 +366,12 @@ void gsp_compound(const struct gsp_bytes *parts, size_t n, struct buf *out)
 
 void gsp_compress(const void *msg, size_t len, struct buf *out)
 {
-	struct buf packed = {0};
+	_cleanup_(buf_fini) struct buf packed = {0};
 	struct gsp_msg m = {0};
 
 	lzw_compress(msg, len, &packed);
 	m.buf = (struct gsp_bytes){(const uint8_t *)packed.data, packed.len};
 	gsp_encode(GSP_COMPRESS, &m, out);
-	buf_fini(&packed);
 }
 
 const char *gsp_decompress(struct rd *r, struct buf *out)
@@ -420,7 +419,7 @@ static const char *unpack_compound(struct packet_unpacker *u, struct rd *r, unsi
 static const char *unpack(struct packet_unpacker *u, const uint8_t *msg, size_t len, unsigned depth)
 {
 	struct rd r = rd_init(msg, len);
-	struct buf plain = {0};
+	_cleanup_(buf_fini) struct buf plain = {0};
 	const char *reason;
 
 	if (len == 0)
@@ -438,7 +437,6 @@ static const char *unpack(struct packet_unpacker *u, const uint8_t *msg, size_t 
 			u->budget -= plain.len;
 			reason = unpack(u, (const uint8_t *)plain.data, plain.len, depth + 1);
 		}
-		buf_fini(&plain);
 		return reason;
 	default:
 		u->on_message(u->user, msg, len);

@@ -140,7 +140,7 @@ bool swim_next_output(struct swim *s, struct swim_output *out)
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg)
 {
-	struct buf packed = {0}, plain = {0};
+	_cleanup_(buf_fini) struct buf packed = {0}, plain = {0};
 	const struct buf *best = msg;
 
 	if (s->cfg.compression) {
@@ -158,15 +158,13 @@ void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struc
 	}
 	buf_add(&plain, best->data, best->len);
 	swim_seal_and_send(s, addr, port, &plain);
-	buf_fini(&packed);
-	buf_fini(&plain);
 }
 
 void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port, struct buf *msg)
 {
 	struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
 	size_t used = msg->len + 2 + swim_seal_overhead(s), n;
-	struct buf mem = {0}, all = {0};
+	_cleanup_(buf_fini) struct buf mem = {0}, all = {0};
 
 	n = used < s->cfg.udp_buffer ? swim_take_broadcasts(s, s->cfg.udp_buffer - used, 2,
 							    parts + 1, ARRAY_SIZE(parts) - 1, &mem)
@@ -178,8 +176,6 @@ void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
 		gsp_compound(parts, n + 1, &all);
 		swim_send(s, addr, port, NULL, &all);
 	}
-	buf_fini(&mem);
-	buf_fini(&all);
 }
 
 /* ---- incoming packets ---- */
@@ -246,7 +242,7 @@ void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_
 {
 	struct incoming_packet in = {s, now, from, port};
 	struct rd r = rd_init(data, len);
-	struct buf plain = {0};
+	_cleanup_(buf_fini) struct buf plain = {0};
 	const char *reason = gsp_reject_label(data, len);
 	size_t key;
 
@@ -263,7 +259,6 @@ void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_
 		reason = gsp_unpack(r.p, rd_left(&r), on_message, &in);
 	if (reason)
 		swim_drop(s, reason);
-	buf_fini(&plain);
 }
 
 /* ---- time ---- */

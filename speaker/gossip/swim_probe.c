@@ -80,7 +80,7 @@ static struct member *next_target(struct swim *s, usec_t now)
 static void send_ping(struct swim *s, const struct member *t, uint32_t seq_no)
 {
 	struct ip addr = swim_member_addr(t);
-	struct buf msg = {0}, suspect = {0}, both = {0};
+	_cleanup_(buf_fini) struct buf msg = {0}, suspect = {0}, both = {0};
 
 	ping_encode(s, swim_text(t->name), seq_no, &msg);
 	if (t->state == GSP_ST_ALIVE) {
@@ -96,9 +96,6 @@ static void send_ping(struct swim *s, const struct member *t, uint32_t seq_no)
 		gsp_compound(parts, 2, &both);
 		swim_send(s, &addr, t->port, t, &both);
 	}
-	buf_fini(&msg);
-	buf_fini(&suspect);
-	buf_fini(&both);
 }
 
 void swim_probe_start(struct swim *s, usec_t now)
@@ -138,14 +135,13 @@ static unsigned ping_indirect(struct swim *s, const char *name, const struct ip 
 			.nack = nack && swim_pmax(relays[i]) >= 4,
 		};
 		struct ip to = swim_member_addr(relays[i]);
-		struct buf msg = {0};
+		_cleanup_(buf_fini) struct buf msg = {0};
 
 		fill_source(s, &m);
 		if (m.nack)
 			nacks++;
 		gsp_encode(GSP_INDIRECT_PING, &m, &msg);
 		swim_send_with_gossip(s, &to, relays[i]->port, &msg);
-		buf_fini(&msg);
 	}
 	return nacks;
 }
@@ -154,13 +150,10 @@ static uint32_t ping_by_tcp(struct swim *s, const char *name, const struct ip *a
 			    uint32_t seq_no, usec_t deadline)
 {
 	struct dial kind = {.ping = true, .seq_no = seq_no};
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 
 	ping_encode(s, swim_text(name), seq_no, &msg);
-	uint32_t id = swim_dial(s, addr, port, deadline, &kind, &msg);
-
-	buf_fini(&msg);
-	return id;
+	return swim_dial(s, addr, port, deadline, &kind, &msg);
 }
 
 /* Falls back to indirect and TCP pings after the direct ping timed out. */
@@ -281,13 +274,12 @@ void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *ad
 	       bool indirect)
 {
 	struct ping *p = &s->pings[s->next_ping++ % PINGS_MAX];
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 
 	free(p->name);
 	*p = (struct ping){swim_next_seq(s), xstrdup(name)};
 	ping_encode(s, swim_text(name), p->seq_no, &msg);
 	swim_send_with_gossip(s, addr, port, &msg);
-	buf_fini(&msg);
 	if (!indirect)
 		return;
 	swim_reset_keys(s, addr);
@@ -318,11 +310,10 @@ static void send_reply(struct swim *s, const struct ip *addr, uint16_t port, enu
 		       uint32_t seq_no)
 {
 	struct gsp_msg m = {.seq_no = seq_no};
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 
 	gsp_encode(type, &m, &msg);
 	swim_send_with_gossip(s, addr, port, &msg);
-	buf_fini(&msg);
 }
 
 void swim_on_ping(struct swim *s, const struct ip *from, uint16_t port, const struct gsp_msg *m)
@@ -360,11 +351,10 @@ void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, ui
 			    .deadline = now + s->cfg.probe_timeout};
 	reply_to(m, from, port, &r->addr, &r->port);
 
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 
 	ping_encode(s, m->node, r->seq_no, &msg);
 	swim_send_with_gossip(s, &target, m->port ? m->port : s->cfg.port, &msg);
-	buf_fini(&msg);
 }
 
 static void relay_del(struct swim *s, size_t i)

@@ -224,19 +224,16 @@ void swim_gossip(struct swim *s, usec_t now)
 	n = swim_pick(s, MIN(s->cfg.gossip_nodes, 16), is_gossip_target, &now, to);
 	for (size_t i = 0; i < n; i++) {
 		struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
-		struct buf mem = {0}, msg = {0};
+		_cleanup_(buf_fini) struct buf mem = {0}, msg = {0};
 		struct ip addr = swim_member_addr(to[i]);
 		size_t k = swim_take_broadcasts(s, budget, 2, parts, ARRAY_SIZE(parts), &mem);
 
-		if (k == 1)
-			buf_add(&msg, parts[0].p, parts[0].n);
-		else if (k > 1)
-			gsp_compound(parts, k, &msg);
-		if (k > 0)
-			swim_send(s, &addr, to[i]->port, to[i], &msg);
-		buf_fini(&mem);
-		buf_fini(&msg);
 		if (k == 0)
 			break;
+		if (k == 1)
+			buf_add(&msg, parts[0].p, parts[0].n);
+		else
+			gsp_compound(parts, k, &msg);
+		swim_send(s, &addr, to[i]->port, to[i], &msg);
 	}
 }

@@ -8,6 +8,7 @@
  */
 #include <assert.h>
 
+#include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
 
 /* ---- writing ---- */
@@ -15,7 +16,7 @@
 /* Compresses `msg` and encrypts it with the key at index `key`, as configured. */
 static void wrap(struct swim *s, const struct buf *msg, size_t key, struct buf *out)
 {
-	struct buf packed = {0}, sealed = {0};
+	_cleanup_(buf_fini) struct buf packed = {0}, sealed = {0};
 	const struct buf *plain = msg;
 
 	if (s->cfg.compression) {
@@ -36,8 +37,6 @@ static void wrap(struct swim *s, const struct buf *msg, size_t key, struct buf *
 	} else {
 		buf_add(out, plain->data, plain->len);
 	}
-	buf_fini(&packed);
-	buf_fini(&sealed);
 }
 
 static void encode_push_pull(const struct swim *s, bool join, struct buf *out)
@@ -89,7 +88,7 @@ static void push_pull_with(struct swim *s, usec_t now, const struct ip *addr, ui
 			   bool join)
 {
 	struct dial kind = {.join = join};
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 
 	encode_push_pull(s, join, &msg);
 	if (!swim_dial(s, addr, port, now + s->cfg.tcp_timeout, &kind, &msg) && join) {
@@ -99,7 +98,6 @@ static void push_pull_with(struct swim *s, usec_t now, const struct ip *addr, ui
 		o->port = port;
 		o->reason = "too many pending connections";
 	}
-	buf_fini(&msg);
 }
 
 void swim_join(struct swim *s, usec_t now, const struct ip *addr, uint16_t port)
@@ -371,7 +369,7 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 					     size_t len, unsigned busy, struct buf *reply)
 {
 	enum swim_stream_action action = SWIM_STREAM_MORE;
-	struct buf msg = {0}, response = {0};
+	_cleanup_(buf_fini) struct buf msg = {0}, response = {0};
 	const char *reason = NULL;
 	size_t key = 0;
 
@@ -392,8 +390,6 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 	}
 	if (response.len > 0)
 		wrap(s, &response, key, reply);
-	buf_fini(&msg);
-	buf_fini(&response);
 	return action;
 }
 
@@ -464,7 +460,7 @@ enum swim_stream_action swim_stream_response(struct swim *s, usec_t now, uint32_
 {
 	struct dial *d = find_dial(s, id), copy;
 	const char *reason = NULL;
-	struct buf msg = {0};
+	_cleanup_(buf_fini) struct buf msg = {0};
 	size_t key = GSP_KEYS_MAX;
 	enum recv_status status;
 
@@ -476,7 +472,6 @@ enum swim_stream_action swim_stream_response(struct swim *s, usec_t now, uint32_
 		swim_record_key(s, &copy.addr, key);
 	if (status == RECV_COMPLETE)
 		reason = handle_response(s, now, &copy, &msg);
-	buf_fini(&msg);
 	if (status == RECV_PARTIAL && !eof)
 		return SWIM_STREAM_MORE;
 	if (status == RECV_PARTIAL)
