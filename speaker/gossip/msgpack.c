@@ -168,8 +168,6 @@ static struct mpack_value value_of(const msgpack_object *o, uint8_t **scratch)
 		*scratch = array_bytes(&o->via.array);
 		return (struct mpack_value){
 			.type = MPACK_ARRAY, .p = *scratch, .n = o->via.array.size};
-	case MSGPACK_OBJECT_MAP:
-		return (struct mpack_value){.type = MPACK_MAP, .n = o->via.map.size};
 	default:
 		return (struct mpack_value){.type = MPACK_OTHER};
 	}

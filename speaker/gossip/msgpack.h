@@ -32,7 +32,6 @@ enum mpack_type {
 	MPACK_NEGATIVE,
 	MPACK_BYTES,
 	MPACK_ARRAY,
-	MPACK_MAP,
 	MPACK_OTHER
 };
 
@@ -41,7 +40,7 @@ struct mpack_value {
 	uint64_t u;       /* MPACK_UINT; MPACK_BOOL: 0 or 1 */
 	int64_t i;        /* MPACK_NEGATIVE */
 	const uint8_t *p; /* MPACK_BYTES: points into the input */
-	size_t n;         /* MPACK_BYTES: length; MPACK_ARRAY, MPACK_MAP: elements, pairs */
+	size_t n;         /* MPACK_BYTES: length; MPACK_ARRAY: elements */
 };
 
 /* Receives one key and value. Returns NULL to continue, or an error message to abort. */

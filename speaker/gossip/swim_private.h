@@ -33,10 +33,10 @@ struct member {
 	/* The suspicion timer, used only while the member is suspect. */
 	struct list suspects; /* in swim.suspects */
 	usec_t suspect_since, suspect_min, suspect_max, suspect_deadline;
-	unsigned suspect_k, n_confirmed;
-	/* accusers[0] is the member that raised the suspicion. */
+	unsigned suspect_k;
+	/* accusers[0] is the member that raised the suspicion; the others confirmed it. */
 	char *accusers[SUSPICION_CONFIRM_MAX + 1];
-	size_t n_accusers;
+	unsigned n_accusers;
 	char name[];
 };
 

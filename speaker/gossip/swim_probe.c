@@ -66,8 +66,6 @@ static struct member *next_target(struct swim *s, usec_t now)
 		if (s->probe_at >= s->n_members) {
 			swim_reap(s, now);
 			s->probe_at = 0;
-			if (s->n_members == 0)
-				return NULL;
 		}
 		struct member *m = s->members[s->probe_at++];
 

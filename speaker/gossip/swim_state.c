@@ -72,7 +72,6 @@ static void suspicion_stop(struct member *m)
 	for (size_t i = 0; i < m->n_accusers; i++)
 		free(m->accusers[i]);
 	m->n_accusers = 0;
-	m->n_confirmed = 0;
 }
 
 static bool has_suspicion(const struct member *m)
@@ -111,16 +110,15 @@ static void suspicion_start(struct swim *s, usec_t now, struct member *m, struct
  */
 static bool suspicion_confirm(struct swim *s, struct member *m, struct gsp_bytes from)
 {
-	if (m->n_confirmed >= m->suspect_k)
+	if (m->n_accusers > m->suspect_k)
 		return false;
 	for (size_t i = 0; i < m->n_accusers; i++)
 		if (same_bytes(m->accusers[i], strlen(m->accusers[i]), from.p, from.n))
 			return false;
 	m->accusers[m->n_accusers++] = text_copy(from);
-	m->n_confirmed++;
 	m->suspect_deadline =
 		m->suspect_since + swim_suspicion_timeout(m->suspect_min, m->suspect_max,
-							  m->n_confirmed, m->suspect_k);
+							  m->n_accusers - 1, m->suspect_k);
 	suspects_due_by(s, m);
 	return true;
 }
@@ -259,7 +257,6 @@ static void alive_accept(struct swim *s, usec_t now, struct member *n, const str
 	bool meta_changed = !same_bytes(n->meta, n->meta_len, m->meta.p, m->meta.n);
 	struct ip ip;
 
-	suspicion_stop(n);
 	memcpy(n->addr, m->addr.p, m->addr.n);
 	n->addr_len = (uint8_t)m->addr.n;
 	n->port = m->port ? m->port : s->cfg.port;
