@@ -191,8 +191,6 @@ static void state_step(struct bfd_session *s, enum bfd_state remote_state, usec_
 {
 	enum bfd_state to = (enum bfd_state)next_state[s->state][remote_state];
 
-	if (to == s->state)
-		return;
 	if (to != BFD_DOWN)
 		set_state(s, to, BFD_REASON_NONE, BFD_DIAG_NONE, now);
 	else
