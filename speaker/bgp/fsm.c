@@ -24,23 +24,22 @@ const char *bgp_state_format(enum bgp_state st)
 
 static const struct bgp_fsm_input no_input;
 
+static void stop_timers(struct bgp_fsm *f)
+{
+	for (size_t i = 0; i < BGP_TIMER_COUNT; i++)
+		f->timer[i] = USEC_NEVER;
+}
+
 void bgp_fsm_init(struct bgp_fsm *f, const struct bgp_fsm_params *params, usec_t now)
 {
 	*f = (struct bgp_fsm){.params = params, .state = BGP_ST_IDLE, .since = now};
-	for (size_t i = 0; i < BGP_TIMER_COUNT; i++)
-		f->timer[i] = USEC_NEVER;
+	stop_timers(f);
 }
 
 /* Returns a random 75 to 100 percent of `t` (RFC 4271 section 10). */
 static usec_t jitter(const struct bgp_fsm *f, usec_t t)
 {
 	return t - t / 4 * random_below(f->params->random, 1024) / 1024;
-}
-
-static void stop_timers(struct bgp_fsm *f)
-{
-	for (size_t i = 0; i < BGP_TIMER_COUNT; i++)
-		f->timer[i] = USEC_NEVER;
 }
 
 static void set_state(struct bgp_fsm *f, enum bgp_state st, usec_t now)

@@ -65,8 +65,8 @@ enum bgp_timer {
 #define BGP_RETRY_FIRST (100 * USEC_PER_MSEC)
 
 struct bgp_fsm_params {
-	usec_t connect_max;           /* maximum backoff between connection attempts */
-	uint16_t hold_s, keepalive_s; /* as configured */
+	usec_t connect_max;   /* maximum backoff between connection attempts */
+	uint16_t keepalive_s; /* as configured */
 	const struct random_source *random;
 };
 

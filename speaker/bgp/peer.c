@@ -37,7 +37,6 @@ static void set_config(struct bgp_peer *p, const struct bgp_peer_config *cfg)
 	p->cfg.unresolved = copy(cfg->unresolved);
 	p->params = (struct bgp_fsm_params){
 		.connect_max = (cfg->connect_s ? cfg->connect_s : 1) * USEC_PER_SEC,
-		.hold_s = cfg->hold_s,
 		.keepalive_s = cfg->keepalive_s,
 		.random = p->shared->random,
 	};

@@ -14,7 +14,7 @@
 #include "tests/unit/speaker/bgp/bgp_helpers.h"
 
 static const struct bgp_fsm_params params = {
-	.connect_max = 30 * USEC_PER_SEC, .hold_s = 90, .keepalive_s = 30, .random = &no_random};
+	.connect_max = 30 * USEC_PER_SEC, .keepalive_s = 30, .random = &no_random};
 
 #define T0 (1000 * USEC_PER_SEC)
 
