@@ -38,10 +38,8 @@ struct offsets {
 };
 
 struct family {
-	uint8_t nfproto, family;             /* NFPROTO_*, IP_V* */
+	const struct nft_family *nft;
 	uint16_t ethertype;                  /* EtherType */
-	uint8_t icmp;                        /* IPPROTO_ICMP or IPPROTO_ICMPV6 */
-	uint32_t type, len;                  /* IP address length */
 	const char *services;                /* the map: address . protocol . port -> group */
 	struct offsets to, from;             /* the Service and the client */
 	struct offsets inner_to, inner_from; /* the same in the packet that an ICMP error embeds */
@@ -51,23 +49,15 @@ struct family {
 #define TRANS NFT_PAYLOAD_TRANSPORT_HEADER
 
 static const struct family families[] = {
-	{NFPROTO_IPV4,
-	 IP_V4,
+	{&nft_families[0],
 	 0x0800,
-	 IPPROTO_ICMP,
-	 TYPE_IPV4,
-	 4,
 	 "services4",
 	 {NET, 16, 9, TRANS, 2},
 	 {NET, 12, 9, TRANS, 0},
 	 {TRANS, 8 + 12, 8 + 9, TRANS, 8 + 20},
 	 {TRANS, 8 + 16, 8 + 9, TRANS, 8 + 22}},
-	{NFPROTO_IPV6,
-	 IP_V6,
+	{&nft_families[1],
 	 0x86dd,
-	 IPPROTO_ICMPV6,
-	 TYPE_IPV6,
-	 16,
 	 "services6",
 	 {NET, 24, 6, TRANS, 2},
 	 {NET, 8, 6, TRANS, 0},
@@ -95,9 +85,8 @@ static void add_sets(struct nft *n)
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
 		const struct family *f = &families[i];
 
-		nft_add_set(n, &(struct nft_set){f->services, NFT_SET_MAP,
-						 (f->type << 6 | TYPE_PROTOCOL) << 6 | TYPE_PORT,
-						 f->len + 8, NFT_DATA_VERDICT, 0, 0});
+		nft_add_set(n, &(struct nft_set){f->services, NFT_SET_MAP, PORT_KEY_TYPE(f->nft),
+						 PORT_KEY_LEN(f->nft), NFT_DATA_VERDICT, 0, 0});
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
 		nft_add_element(n, SET_ERRORS, (struct nft_element){&errors[i], 1});
@@ -148,16 +137,16 @@ static void add_fragments(struct nft *n)
 static void add_dispatch(struct nft *n, const struct family *f, bool error)
 {
 	const struct offsets *p = error ? &f->inner_to : &f->to;
-	uint32_t protocol = REG_KEY + f->len / 4;
+	uint32_t protocol = REG_KEY + f->nft->len / 4;
 
 	nft_rule_begin(n, "spread");
 	match_family(n, f);
 	if (error) {
-		nft_match_protocol(n, true, f->icmp);
+		nft_match_protocol(n, true, f->nft->icmp);
 		nft_payload(n, TRANS, 0, 1, REG_SCRATCH);
 		nft_lookup(n, SET_ERRORS, true, REG_SCRATCH, 0);
 	}
-	nft_payload(n, p->base, p->address, f->len, REG_KEY);
+	nft_payload(n, p->base, p->address, f->nft->len, REG_KEY);
 	if (error)
 		nft_payload(n, p->base, p->protocol, 1, protocol);
 	else
@@ -201,19 +190,19 @@ static void add_interfaces(struct nft *n, const struct strs *interfaces)
 
 static unsigned ifindex_of(const struct flow_peer *node, const struct family *f)
 {
-	return f->family == IP_V4 ? node->ifindex4 : node->ifindex6;
+	return f->nft->ip == IP_V4 ? node->ifindex4 : node->ifindex6;
 }
 
 static void node_chain(const struct family *f, size_t i, char chain[NAME_MAX_])
 {
-	snprintf(chain, NAME_MAX_, "node-%zu-%s", i, f->family == IP_V4 ? "ip" : "ip6");
+	snprintf(chain, NAME_MAX_, "node-%zu-%s", i, f->nft->ip == IP_V4 ? "ip" : "ip6");
 }
 
 static void add_node(struct nft *n, const struct family *f, const struct dataplane_view *v,
 		     size_t i)
 {
 	const struct flow_peer *node = &v->peers[i];
-	const struct ip *ip = f->family == IP_V4 ? &node->v4 : &node->v6;
+	const struct ip *ip = f->nft->ip == IP_V4 ? &node->v4 : &node->v6;
 	uint32_t ifindex = ifindex_of(node, f);
 	char chain[NAME_MAX_];
 
@@ -225,8 +214,8 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 	nft_rule_begin(n, chain);
 	nft_count(n, spread_counter_names[SPREAD_FORWARDED]);
 	nft_value(n, REG_SCRATCH, &ifindex, sizeof(ifindex));
-	nft_value(n, REG_KEY, ip->b, f->len);
-	nft_fwd(n, REG_SCRATCH, REG_KEY, f->nfproto);
+	nft_value(n, REG_KEY, ip->b, f->nft->len);
+	nft_fwd(n, REG_SCRATCH, REG_KEY, f->nft->nfproto);
 	nft_rule_end(n);
 }
 
@@ -299,13 +288,13 @@ static void add_pick(struct nft *n, const struct group *g, bool error)
 {
 	const struct family *f = g->f;
 	const struct offsets *p = error ? &f->inner_from : &f->from;
-	uint32_t len = f->len;
+	uint32_t len = f->nft->len;
 
 	nft_rule_begin(n, g->chain);
-	nft_match_protocol(n, error, f->icmp);
-	nft_payload(n, p->base, p->address, f->len, REG_KEY);
+	nft_match_protocol(n, error, f->nft->icmp);
+	nft_payload(n, p->base, p->address, f->nft->len, REG_KEY);
 	if (!has_affinity(g->vip->service)) {
-		nft_payload(n, p->port_base, p->port, 2, REG_KEY + f->len / 4);
+		nft_payload(n, p->port_base, p->port, 2, REG_KEY + f->nft->len / 4);
 		len += 4;
 	}
 	nft_jhash(n, REG_KEY, len, SPREAD_BUCKETS, REG_BUCKET);
