@@ -39,7 +39,7 @@ struct speaker {
 	struct members_io *members;
 	struct checks_io *checks;
 	struct serving_io *serving;
-	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
+	struct bgp *bgp; /* NULL with frr-k8s */
 	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
 	struct dataplane *dataplane;

@@ -33,7 +33,7 @@ struct plan_spec {
 	usec_t uptime; /* time since the node booted */
 	struct links *links;
 	struct responder *responder;
-	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */
+	struct bgp_router *router; /* NULL with frr-k8s */
 	bool await_gossip;         /* Wait for gossip to join before the first election. */
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from statuses_writer_spec(). */
