@@ -362,7 +362,7 @@ static void update_pending(struct assigner_pass *p, bool awaits_restore)
 		table_set(&as->pending, p->requester.key,
 			  table_del(&as->pending, p->requester.key));
 	}
-	uint64_t hashes[ASSIGNER_EVENTS_MAX];
+	uint64_t hashes[ASSIGNER_EVENTS_MAX] = {0};
 
 	for (size_t i = 0; i < p->out->n_events; i++) {
 		hashes[i] = pass_event_hash(&p->out->events[i]);

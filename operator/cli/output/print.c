@@ -54,8 +54,12 @@ static int node_add(yaml_document_t *doc, json_object *v)
 			checked(yaml_document_append_sequence_item(doc, id, node_add(doc, item)));
 	} else if (json_object_is_type(v, json_type_object)) {
 		id = checked(yaml_document_add_mapping(doc, NULL, YAML_BLOCK_MAPPING_STYLE));
-		json_object_object_foreach(v, key, item) checked(yaml_document_append_mapping_pair(
-			doc, id, scalar_add(doc, key, strlen(key), true), node_add(doc, item)));
+		json_object_object_foreach(v, key, item)
+		{
+			checked(yaml_document_append_mapping_pair(
+				doc, id, scalar_add(doc, key, strlen(key), true),
+				node_add(doc, item)));
+		}
 	} else {
 		const char *s = v ? json_object_get_string(v) : "null";
 		bool is_string = json_object_is_type(v, json_type_string);
