@@ -117,7 +117,7 @@ class Machine(contextlib.ExitStack):
         """Starts the plugin in its own process group, as a shell does. output() returns what it has printed."""
         with open(self.home / "output", "w") as file:
             # A test run in the background ignores SIGINT, which the plugin would inherit.
-            process = subprocess.Popen(["env", "--default-signal=INT", PROGRAM, *args], **{
+            process = subprocess.Popen([shutil.which("env"), "--default-signal=INT", PROGRAM, *args], **{
                 "env": self.env, "stdin": subprocess.DEVNULL, "stdout": file, "stderr": file, "process_group": 0, **options})
         self.callback(process.wait)
         self.callback(lambda: group(process) and os.killpg(process.pid, signal.SIGKILL))
