@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "metallb/buf.h"
-#include "metallb/json.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
 #define VALUE_MAX      4096 /* bytes; longer field values are truncated */
@@ -56,9 +56,44 @@ void log_set_text(bool text)
 	as_text = text;
 }
 
-static void add_value(struct buf *b, const char *s)
+/*
+ * Appends a JSON string, with U+FFFD for invalid UTF-8. This does not use json-c, because the
+ * privileged helper logs too, and must not load a parser.
+ */
+static void add_value(struct buf *b, const char *str)
 {
-	json_write(b, "%p", json_object_new_string_len(s, (int)strnlen(s, VALUE_MAX)));
+	static const char hex[] = "0123456789abcdef";
+	const uint8_t *s = (const uint8_t *)str;
+	size_t len = strnlen(str, VALUE_MAX);
+
+	buf_add_char(b, '"');
+	for (size_t i = 0; i < len;) {
+		size_t n = utf8_len(s + i, len - i);
+
+		if (n == 0) {
+			buf_add_str(b, "\\ufffd");
+			n = 1;
+		} else if (n == 3 && memcmp(s + i, "\xef\xbf\xbd", n) == 0) {
+			/*
+			 * Escape a literal U+FFFD too, so that decoding and encoding the output
+			 * again yields the same text.
+			 */
+			buf_add_str(b, "\\ufffd");
+		} else if (s[i] == '"' || s[i] == '\\') {
+			buf_add_char(b, '\\');
+			buf_add_char(b, (char)s[i]);
+		} else if (s[i] == '\n') {
+			buf_add_str(b, "\\n");
+		} else if (s[i] < 0x20 || s[i] == 0x7f) {
+			char esc[6] = {'\\', 'u', '0', '0', hex[s[i] >> 4], hex[s[i] & 15]};
+
+			buf_add(b, esc, sizeof(esc));
+		} else {
+			buf_add(b, s + i, n);
+		}
+		i += n;
+	}
+	buf_add_char(b, '"');
 }
 
 static void add_pair(struct buf *b, const char *key, const char *value)
