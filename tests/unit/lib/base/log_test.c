@@ -354,6 +354,29 @@ static void test_full_disk(void **state)
 	close(result_fd);
 }
 
+static void log_odd_text(int report_fd)
+{
+	(void)report_fd;
+	log_info("text", "value", "a\"b\\c\n\x01\x7f\xc3\xa9 \xc3 \xed\xa0\x80", NULL);
+}
+
+static void test_values_are_quoted(void **state)
+{
+	_cleanup_(buf_fini) struct buf out = {0};
+	int fds[2], result_fd;
+
+	(void)state;
+	open_pipe(fds);
+	pid_t pid = run(log_odd_text, fds, &result_fd);
+
+	read_all(fds[0], &out);
+	assert_int_equal(status_of(pid), 0);
+	assert_non_null(strstr(buf_str(&out), "\"value\":\"a\\\"b\\\\c\\n\\u0001\\u007f\xc3\xa9 "
+					      "\\ufffd \\ufffd\\ufffd\\ufffd\"}"));
+	close(fds[0]);
+	close(result_fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -363,6 +386,7 @@ int main(void)
 		cmocka_unit_test(test_exit_with_stalled_reader),
 		cmocka_unit_test(test_full_disk),
 		cmocka_unit_test(test_rate_limit),
+		cmocka_unit_test(test_values_are_quoted),
 	};
 
 	memset(padding, 'p', sizeof(padding) - 1);
