@@ -370,7 +370,8 @@ static void update_pending(struct assigner_pass *p, bool awaits_restore)
 		for (size_t j = 0; j < ARRAY_SIZE(pending->emitted); j++)
 			p->out->events[i].duplicate |= pending->emitted[j] == hashes[i];
 	}
-	memcpy(pending->emitted, hashes, p->out->n_events * sizeof(*hashes));
+	if (p->out->n_events > 0)
+		memcpy(pending->emitted, hashes, sizeof(hashes));
 }
 
 struct alloc_service assigner_requester(const struct service *svc, struct arena *a)

@@ -375,6 +375,34 @@ static void test_warning_repeats_while_pending(void **ctx)
 	lab_free(lab);
 }
 
+/* The latest Event names the current cause, even if an older Event has named it too. */
+static void test_event_for_a_cause_that_returns(void **ctx)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *json;
+	} v4 = V4,
+	  loses = SERVICE("web", ANNOTATED("metallb.io/ip-allocated-from-pool", "pool"),
+			  LB ",'loadBalancerIP':'192.0.2.9'", IP("192.0.2.9")),
+	  other = SERVICE("web", "", LB ",'loadBalancerIP':'192.0.2.8'", ""),
+	  again = SERVICE("web", "", LB ",'loadBalancerIP':'192.0.2.9'", "");
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, v4.kind, v4.json);
+	put(lab, loses.kind, loses.json);
+	mark_synced(lab);
+	run(lab, 60 * S);
+	expect(&lab->events, "ClearAssignment; AllocationFailed; ");
+	put(lab, other.kind, other.json);
+	run(lab, 60 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	put(lab, again.kind, again.json);
+	run(lab, 60 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	lab_free(lab);
+}
+
 static void test_reasons(void **ctx)
 {
 	(void)ctx;
@@ -850,6 +878,7 @@ int main(void)
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_allocated_message_of_two_ips),
 		cmocka_unit_test(test_warning_repeats_while_pending),
+		cmocka_unit_test(test_event_for_a_cause_that_returns),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),
