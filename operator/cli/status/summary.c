@@ -131,13 +131,13 @@ static void add_peer_session(const struct cluster *cl, const struct cluster_sess
 	const struct reported_health *health = cluster_health_node(&cl->health, s->node);
 	bool is_down = s->state == SESSION_DOWN;
 
-	if (health->pod && reported_health_is_silent(health))
-		json_append(list, "{'node':%s, 'up':%p, 'error':%s}", s->node, json_boolean(false),
-			    "the speaker does not reply");
 	if (cluster_reports_sessions(cl, s->node))
 		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", s->node,
 			    is_down || s->state == SESSION_UP ? json_boolean(!is_down) : NULL,
 			    is_down ? s->error : NULL);
+	else if (health->pod && reported_health_is_silent(health))
+		json_append(list, "{'node':%s, 'up':%p, 'error':%s}", s->node, json_boolean(false),
+			    "the speaker does not reply");
 }
 
 static json_object *bgp_peers_json(const struct cluster *cl)

@@ -193,6 +193,21 @@ static void check_why(const struct facts *f, json_object *row)
 	cluster_free(cl);
 }
 
+/* The dashboard draws one line for each of a peer's sessions, so no node may appear twice. */
+static void check_peer_sessions(const char *id, json_object *status)
+{
+	json_for_each (kube_json_get(status, "peers"), peer) {
+		json_object *sessions = kube_json_get(peer, "sessions");
+
+		json_for_each (sessions, session) {
+			const char *node = kube_json_str(session, "node");
+
+			if (json_find(sessions, "node", node) != session)
+				fail_msg("%s: two sessions of node %s", id, node);
+		}
+	}
+}
+
 static void run_status_case(json_object *base, json_object *row)
 {
 	struct facts f = read_facts(base, row);
@@ -222,6 +237,7 @@ static void run_status_case(json_object *base, json_object *row)
 		fail_msg("%s: lacks \"%s\"\n%s", id, kube_json_str(row, "contains"),
 			 buf_str(&text));
 	check_width(id, buf_str(&text));
+	check_peer_sessions(id, status);
 	check_why(&f, row);
 	buf_fini(&text);
 	buf_fini(&first_lines);

@@ -680,7 +680,7 @@ cases:
     contains: "1 of 2 sessions up"
   - id: speaker-dead-with-bgp
     exit: 1
-    facts:
+    facts: &speaker-dead-with-bgp
       <<: *bgp
       bgpsessions:
         items:
@@ -693,6 +693,16 @@ cases:
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", message: no reply}]}}
     contains: "1 of 2 sessions up"
+  - id: speaker-restarted-with-bgp
+    exit: 1
+    facts:
+      <<: *speaker-dead-with-bgp
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            status: {phase: Running, containerStatuses: [{ready: false, restartCount: 1, state: {running: {startedAt: "2025-12-31T23:59:55Z"}}}]}
+    contains: "2 of 2 sessions up"
   - id: power-off-and-not-ready
     exit: 1
     problems: 1
