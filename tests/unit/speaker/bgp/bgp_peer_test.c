@@ -401,6 +401,7 @@ static void test_fragmented_messages(void **state)
 		expect(w, "open keepalive");
 		assert_int_equal(w->peer->counters.established, 1);
 		assert_int_equal(w->peer->counters.updates_received, 1);
+		assert_true(w->peer->notice_next > w->now); /* judged malformed */
 		assert_int_equal(w->peer->counters.notifications_received, 1);
 		assert_string_equal(w->peer->last_error,
 				    "the peer sent NOTIFICATION Cease/Administrative Reset");
