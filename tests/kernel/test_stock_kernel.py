@@ -20,7 +20,7 @@ from tests.e2e.cli import plugin
 from tests.e2e.cli.doctor import PROXY
 from tests.e2e.data_plane.dataplane import backends, pings
 from tests.e2e.data_plane.return_gateway import client_behind, download, replies
-from tests.e2e.data_plane.spread import UdpFlows, remote_buckets
+from tests.e2e.data_plane.spread import UdpFlows, remote_buckets, udp_pods
 from tests.e2e.lab import SYSTEM
 from tests.kernel import debian, vm
 from tests.kernel.checks import (  # noqa: F401
@@ -254,6 +254,8 @@ def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
         flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
         assert all(len(set(udp_flows.pods())) == 2 for udp_flows in flows)
         lab.cluster.nodes[0].kill()
-        guest.wait(lambda: "deleted conntrack entries" in guest.log(), "the bypass")
+        guest.wait(lambda: "updated the bypass" in guest.log(), "the bypass")
         assert all(backends(client, address) == {guest_pod} for address in addresses)
+        # A UDP flow that got replies stays with its pod for 6 s. Only the speaker can move it: no controller removes the endpoint.
+        guest.wait(lambda: all(map(udp_pods, flows)), "replies on all UDP sockets")
         assert all(set(udp_flows.pods()) == {guest_pod} for udp_flows in flows)

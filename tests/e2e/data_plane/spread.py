@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Helpers for tests of spreadConnections, which distributes the connections to one VIP over all nodes."""
 
+import contextlib
 import select
 import socket
 import time
@@ -81,6 +82,13 @@ class UdpFlows:
     def close(self):
         for sock in self._socks:
             sock.close()
+
+
+def udp_pods(udp_flows):
+    """Returns udp_flows.pods(), or None if a flow gets no reply."""
+    with contextlib.suppress(TimeoutError):
+        return udp_flows.pods()
+    return None
 
 
 class Downloads(traffic.Worker):

@@ -13,7 +13,7 @@ import pytest
 
 from tests.cluster import Cluster, traffic
 from tests.e2e.data_plane.dataplane import backends, bypasses, pings, set_data_plane
-from tests.e2e.data_plane.spread import UdpFlows, pod_nodes
+from tests.e2e.data_plane.spread import UdpFlows, pod_nodes, udp_pods
 from tests.e2e.lab import Lab, install
 
 TIMEOUT = 60
@@ -141,12 +141,6 @@ def test_isolated_node_changes_nothing(lab):
     finally:
         victim.rejoin()
     lab.wait(lambda: not any(map(bypasses, lab.cluster.nodes)), TIMEOUT, "removal of the bypass")
-
-
-def udp_pods(udp_flows):
-    with contextlib.suppress(TimeoutError):
-        return udp_flows.pods()
-    return None
 
 
 def assert_access_is_unchanged(lab):
