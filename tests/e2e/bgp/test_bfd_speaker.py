@@ -87,6 +87,8 @@ def test_path_failure_removes_routes_immediately(lab, router):
         assert bfd["state"] != "up" and bfd["lastDiagnostic"] == line["diagnostic"]
         # Check the log and not the status, because the router reconnects within a second.
         assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in log_entries(lab, "sessionDown"))
+        # FRR 8.4 ignores the speaker's Down packets, whose Your Discriminator is 0, and reports "up" until its own timeout.
+        lab.wait(lambda: bfd_status(frr, node) != "up", 10, "BFD down on the router")
     finally:
         restore()
     wait_all(lab, frr)
