@@ -92,8 +92,8 @@ def previous():
         partial.mkdir(parents=True, exist_ok=True)
         _run("tar", "-x", "-C", partial, input=_run("git", "archive", directory.name))
         partial.rename(directory)
-    # A sanitizer report would fail the tests, and a released version cannot be fixed.
-    return _build("previous", directory, "-DMETALLB_SANITIZE=OFF")
+    # A sanitizer report or a newer compiler's warning would fail the tests, and a released version cannot be fixed.
+    return _build("previous", directory, "-DMETALLB_SANITIZE=OFF", "-DMETALLB_WERROR=OFF")
 
 
 # The stand-in for the next release.

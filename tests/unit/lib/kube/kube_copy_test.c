@@ -33,7 +33,7 @@ static void on_first_done(void *user, const struct http_result *result)
 {
 	static struct {
 		char method[8], url[64], content_type[8], accept[8], body[4];
-	} text = {"PUT", "", "a/b", "c/d", "x\0yz"};
+	} text = {"PUT", "", "a/b", "c/d", {'x', '\0', 'y', 'z'}};
 	struct exchange *x = user;
 
 	(void)result;

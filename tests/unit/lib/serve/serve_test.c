@@ -894,7 +894,7 @@ static void client_h2c(struct client *c)
 /* HTTP/2 is never negotiated; lib/serve/https.c says why. */
 static void client_http2(struct client *c)
 {
-	static const unsigned char protocols[][12] = {"\x02h2\x08http/1.1", "\x02h2"};
+	static const unsigned char protocols[][13] = {"\x02h2\x08http/1.1", "\x02h2"};
 	static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 	const unsigned char *chosen;
 	unsigned n;

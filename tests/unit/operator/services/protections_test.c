@@ -267,7 +267,8 @@ static void test_protections(void **state)
 	(void)state;
 	for (const struct protection *p = protections; p < protections + ARRAY_SIZE(protections);
 	     p++) {
-		for (unsigned i = 0; i < WAY_COUNT * POSITION_COUNT * (p->only_ipv4 ? 1 : 2); i++) {
+		for (unsigned i = 0;
+		     i < (unsigned)WAY_COUNT * POSITION_COUNT * (p->only_ipv4 ? 1 : 2); i++) {
 			enum way way = i % WAY_COUNT;
 			enum position position = i / WAY_COUNT % POSITION_COUNT;
 			unsigned fam = i / WAY_COUNT / POSITION_COUNT;
