@@ -14,7 +14,7 @@ from packing import ROOT, TITLE, run
 OWN_LICENSE = "Apache-2.0"
 # Apache-2.0 is compatible with version 3 of the GPL only.
 COMBINED_WITH_GPL = "GPL-3.0-or-later"
-# The compiler's support libraries come from the build host. Their exception imposes no conditions on the programs.
+# The compiler's support libraries come from hack/toolchain. Their exception imposes no conditions on the programs.
 RUNTIME = "libgcc"
 RUNTIME_LICENSE = "GPL-3.0-or-later WITH GCC-exception-3.1"
 
@@ -119,7 +119,7 @@ class Sbom:
     def add_architecture(self, arch, root, programs):
         artifacts = {part: self.add_own(f"{TITLE}-{part}-{arch}", f"{TITLE}-{part}-{arch}", purpose)
                      for part, purpose in (("image", "CONTAINER"), ("kubectl", "ARCHIVE"))}
-        runtime = self.add(f"{arch}-{RUNTIME}", RUNTIME, run(f"{packing.TRIPLETS[arch]}-gcc", "-dumpfullversion"),
+        runtime = self.add(f"{arch}-{RUNTIME}", RUNTIME, run(run("hack/toolchain", arch), "-dumpfullversion"),
                            RUNTIME_LICENSE, primaryPackagePurpose="LIBRARY")
         for artifact in artifacts.values():
             self.relate("SPDXRef-DOCUMENT", "DESCRIBES", artifact)

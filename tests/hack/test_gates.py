@@ -57,7 +57,7 @@ def test_the_summary_hides_no_result(tmp_path):
     for name in "hack/test", "hack/lib.sh", "tests/conftest.py", *(f"tests/support/{module}.py" for module in ("crashes", "evidence", "sanitizers")):
         (project / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, project / name)
-    for name in "deps", "kube-assets", "cmake":
+    for name in "deps", "kube-assets", "toolchain", "cmake":
         (project / "hack" / name).symlink_to(shutil.which("true"))
     (project / "tests/helm").mkdir()
 
