@@ -5,8 +5,6 @@
 #ifndef SPEAKER_SERVERS_H
 #define SPEAKER_SERVERS_H
 
-#include <stdbool.h>
-
 #include "metallb/err.h"
 #include "metallb/kube_client.h"
 #include "speaker/options/options.h"

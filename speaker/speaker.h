@@ -6,8 +6,6 @@
 #ifndef METALLB_SPEAKER_SPEAKER_H
 #define METALLB_SPEAKER_SPEAKER_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 #include "metallb/kube_client.h"
 #include "speaker/net/exclude.h"

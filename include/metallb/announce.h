@@ -11,7 +11,6 @@
 #ifndef METALLB_ANNOUNCE_H
 #define METALLB_ANNOUNCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

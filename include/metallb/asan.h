@@ -6,13 +6,7 @@
 #ifndef METALLB_ASAN_H
 #define METALLB_ASAN_H
 
-#if defined(__SANITIZE_ADDRESS__)
-#define ASAN_ENABLED 1
-#elif defined(__has_feature)
 #define ASAN_ENABLED __has_feature(address_sanitizer)
-#else
-#define ASAN_ENABLED 0
-#endif
 
 #if ASAN_ENABLED
 #include <sanitizer/asan_interface.h>

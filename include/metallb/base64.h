@@ -6,7 +6,6 @@
 #ifndef METALLB_BASE64_H
 #define METALLB_BASE64_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"
@@ -20,7 +19,6 @@ void base64_encode(struct buf *out, const void *data, size_t n);
  * Decodes `text`, ignoring the characters in `skip`, and NUL-terminates the result. `out` must hold
  * BASE64_DECODED_SIZE(strlen(text)) bytes. Returns false on invalid input.
  */
-bool base64_decode(const char *text, const char *skip, void *out, size_t *len)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool base64_decode(const char *text, const char *skip, void *out, size_t *len);
 
 #endif

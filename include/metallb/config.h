@@ -11,7 +11,6 @@
 #ifndef METALLB_CONFIG_H
 #define METALLB_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,8 +22,7 @@
 enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
 #define CONFIG_BACKENDS "native, frr, frr-k8s, frr-k8s-external" /* listed in error messages */
 /* Parses a backend name; "" selects the default. Returns false if the name is unknown. */
-bool config_parse_backend(const char *text, enum bgp_backend *out)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool config_parse_backend(const char *text, enum bgp_backend *out);
 
 struct config_l2adv {
 	const char *name;
@@ -146,8 +144,7 @@ struct config_peer_error {
 };
 
 /* Validates a peer's session parameters. Returns false with the first error in *fault. */
-bool config_peer_check(const struct config_peer *p, struct config_peer_error *fault)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool config_peer_check(const struct config_peer *p, struct config_peer_error *fault);
 
 /* Reports whether the peer takes any value from the node. */
 bool config_peer_is_per_node(const struct config_peer *p);
@@ -156,9 +153,8 @@ bool config_peer_is_per_node(const struct config_peer *p);
  * NULL. If a value is missing or invalid, fills in none, and returns false with the field and the
  * key in `err`.
  */
-bool config_peer_resolve(const struct config_peer *p, const struct meta *node,
-			 struct config_peer *out, struct err *err)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool config_peer_resolve(const struct config_peer *p, const struct meta *node,
+				       struct config_peer *out, struct err *err);
 
 /* Returns whether the peer has the ASN that this node presents to it (iBGP). */
 bool config_peer_is_internal(const struct config_peer *p);

@@ -7,8 +7,6 @@
 #ifndef METALLB_CONFIG_STATE_H
 #define METALLB_CONFIG_STATE_H
 
-#include <stdbool.h>
-
 #include "metallb/json.h"
 #include "metallb/writer.h"
 

@@ -6,7 +6,6 @@
 #ifndef METALLB_DURATION_H
 #define METALLB_DURATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses a duration into nanoseconds. Returns false on a syntax error or overflow. */

@@ -7,7 +7,6 @@
 #define METALLB_ERR_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 #define ERR_MAX 1024
 

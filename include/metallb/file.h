@@ -8,6 +8,6 @@
 #include "metallb/buf.h"
 
 /* Replaces `out` with the file's content. Returns 0 or -errno; -EFBIG if it exceeds max bytes. */
-int file_read(const char *path, size_t max, struct buf *out) __attribute__((warn_unused_result));
+[[nodiscard]] int file_read(const char *path, size_t max, struct buf *out);
 
 #endif

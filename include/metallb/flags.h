@@ -6,7 +6,6 @@
 #ifndef METALLB_FLAGS_H
 #define METALLB_FLAGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"

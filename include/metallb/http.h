@@ -9,7 +9,6 @@
 #ifndef METALLB_HTTP_H
 #define METALLB_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef METALLB_IP_H
 #define METALLB_IP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

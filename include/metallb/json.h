@@ -26,7 +26,6 @@
 #define METALLB_JSON_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "metallb/buf.h"

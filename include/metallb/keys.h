@@ -6,8 +6,6 @@
 #ifndef METALLB_KEYS_H
 #define METALLB_KEYS_H
 
-#include <stdbool.h>
-
 /* On the speaker DaemonSet: any nonempty value makes the speakers withdraw all announcements. */
 #define ANNOTATION_WITHDRAW "metallb.io/withdraw"
 /* On the speaker DaemonSet: "true" if the data plane is enabled. */

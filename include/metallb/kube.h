@@ -13,7 +13,6 @@
 #ifndef METALLB_KUBE_H
 #define METALLB_KUBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"

@@ -5,7 +5,6 @@
 #ifndef METALLB_KUBE_CONFIG_H
 #define METALLB_KUBE_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

@@ -5,7 +5,6 @@
 #ifndef METALLB_KUBE_STORE_H
 #define METALLB_KUBE_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/arena.h"

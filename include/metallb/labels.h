@@ -5,7 +5,6 @@
 #ifndef METALLB_LABELS_H
 #define METALLB_LABELS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

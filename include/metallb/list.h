@@ -5,7 +5,6 @@
 #ifndef METALLB_LIST_H
 #define METALLB_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct list {

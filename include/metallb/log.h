@@ -7,8 +7,6 @@
 #ifndef METALLB_LOG_H
 #define METALLB_LOG_H
 
-#include <stdbool.h>
-
 #include "metallb/clock.h"
 
 enum log_level { LOG_ALL, LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_NONE };

@@ -6,7 +6,6 @@
 #ifndef METALLB_ROUTE_ATTRS_H
 #define METALLB_ROUTE_ATTRS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

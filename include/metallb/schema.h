@@ -9,7 +9,6 @@
 #ifndef METALLB_SCHEMA_H
 #define METALLB_SCHEMA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/api.h"

@@ -15,7 +15,6 @@
 #ifndef METALLB_SERVE_H
 #define METALLB_SERVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

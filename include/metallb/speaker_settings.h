@@ -7,7 +7,6 @@
 #ifndef METALLB_SPEAKER_SETTINGS_H
 #define METALLB_SPEAKER_SETTINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "metallb/buf.h"

@@ -5,7 +5,6 @@
 #ifndef METALLB_STRS_H
 #define METALLB_STRS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #ifndef METALLB_TABLE_H
 #define METALLB_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

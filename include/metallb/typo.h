@@ -5,7 +5,6 @@
 #ifndef METALLB_TYPO_H
 #define METALLB_TYPO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define TYPO_LEN_MAX 48u /* longer words never match */

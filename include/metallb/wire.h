@@ -8,7 +8,6 @@
 #ifndef METALLB_WIRE_H
 #define METALLB_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -120,7 +119,7 @@ static inline size_t wr_left(const struct wr *w)
 
 /*
  * Reserves n uninitialized bytes, or sets `bad` and returns NULL. Not inlined, because that causes
- * false overflow warnings in gcc 12.
+ * false overflow warnings in GCC.
  */
 static __attribute__((noinline, unused)) uint8_t *wr_reserve(struct wr *w, size_t n)
 {

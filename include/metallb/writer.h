@@ -24,8 +24,6 @@
 #ifndef METALLB_WRITER_H
 #define METALLB_WRITER_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 #include "metallb/clock.h"
 #include "metallb/kube_client.h"

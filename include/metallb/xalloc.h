@@ -15,19 +15,18 @@
 
 #define _cleanup_(f)   __attribute__((cleanup(f)))
 #define _cleanup_free_ _cleanup_(freep)
-#define _must_check_   __attribute__((warn_unused_result))
 #define ARRAY_SIZE(a)  (sizeof(a) / sizeof((a)[0]))
 
-void *xmalloc(size_t size) _must_check_;
-void *xcalloc(size_t n, size_t size) _must_check_;
-void *xrealloc(void *p, size_t size) _must_check_;
+[[nodiscard]] void *xmalloc(size_t size);
+[[nodiscard]] void *xcalloc(size_t n, size_t size);
+[[nodiscard]] void *xrealloc(void *p, size_t size);
 /* Resizes an array to n elements of `size` bytes. Aborts on overflow. */
-void *xreallocarray(void *p, size_t n, size_t size) _must_check_;
-char *xstrdup(const char *s) _must_check_;
-char *xstrndup(const char *s, size_t n) _must_check_;
-void *xmemdup(const void *p, size_t n) _must_check_;
-char *xasprintf(const char *fmt, ...) __attribute__((format(printf, 1, 2))) _must_check_;
-char *xvasprintf(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0))) _must_check_;
+[[nodiscard]] void *xreallocarray(void *p, size_t n, size_t size);
+[[nodiscard]] char *xstrdup(const char *s);
+[[nodiscard]] char *xstrndup(const char *s, size_t n);
+[[nodiscard]] void *xmemdup(const void *p, size_t n);
+[[nodiscard]] char *xasprintf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+[[nodiscard]] char *xvasprintf(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 
 void free_secret(char *s); /* Wipes and frees a string. Accepts NULL. */
 

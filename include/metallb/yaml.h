@@ -10,7 +10,6 @@
 #ifndef METALLB_YAML_H
 #define METALLB_YAML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

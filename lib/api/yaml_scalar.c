@@ -10,6 +10,7 @@
 #include <ctype.h>
 #include <json-c/json.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -85,8 +86,7 @@ static bool parse_magnitude(const char *s, uint64_t *value)
 		else if (isxdigit((unsigned char)*s))
 			digit = (unsigned)((*s | 0x20) - 'a' + 10);
 
-		if (digit >= base || __builtin_mul_overflow(*value, base, value) ||
-		    __builtin_add_overflow(*value, digit, value))
+		if (digit >= base || ckd_mul(value, *value, base) || ckd_add(value, *value, digit))
 			return false;
 	}
 	return true;

@@ -5,7 +5,6 @@
 #ifndef LIB_API_YAML_SCALAR_H
 #define LIB_API_YAML_SCALAR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

@@ -19,13 +19,13 @@
 
 #define BLOCK_MIN     256u
 #define DOUBLINGS_MAX 8u
-#define ALIGN         _Alignof(max_align_t)
+#define ALIGN         alignof(max_align_t)
 #define RED_ZONE      (ASAN_ENABLED ? ALIGN : 0)
 
 struct block {
 	struct block *next;
 	uint32_t used, top; /* The range [used, top) is free. */
-	_Alignas(max_align_t) uint8_t mem[];
+	alignas(max_align_t) uint8_t mem[];
 };
 
 /* Kept small, because every cached object has an arena. */
@@ -39,7 +39,7 @@ struct arena {
 /* arena_new_sized() places its first block in the same allocation as the arena. */
 static struct block *first_block(struct arena *a)
 {
-	_Static_assert(sizeof(struct arena) % ALIGN == 0, "the first block must be aligned");
+	static_assert(sizeof(struct arena) % ALIGN == 0, "the first block must be aligned");
 	return (struct block *)(void *)(a + 1);
 }
 

@@ -2,7 +2,6 @@
 /*
  * Formats and parses RFC 3339 timestamps. No I/O.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

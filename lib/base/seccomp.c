@@ -29,7 +29,7 @@
 #elif defined(__aarch64__)
 #define ARCH AUDIT_ARCH_AARCH64
 #else
-_Static_assert(0, "only amd64 and arm64 are supported");
+static_assert(0, "only amd64 and arm64 are supported");
 #endif
 
 #define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the denylist */

@@ -5,8 +5,6 @@
 #ifndef LIB_BASE_SECCOMP_H
 #define LIB_BASE_SECCOMP_H
 
-#include <stdbool.h>
-
 /*
  * Installs the filter, which requires PR_SET_NO_NEW_PRIVS. `is_helper` allows raw and netlink
  * sockets, and denies listen(). Denied system calls fail with an error instead of killing the

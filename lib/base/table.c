@@ -160,7 +160,7 @@ void *table_set_n(struct table *t, const void *key, size_t len, void *value)
 
 void *table_ensure(struct table *t, const char *key, size_t size)
 {
-	const size_t align = _Alignof(uint64_t);
+	const size_t align = alignof(uint64_t);
 	size_t len = strlen(key), at = (len + align) / align * align;
 	uint32_t hash = hash_bytes(key, len);
 	struct table_entry *e = lookup(t, key, len, hash);

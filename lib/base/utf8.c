@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "metallb/utf8.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "metallb/buf.h"

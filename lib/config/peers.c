@@ -2,6 +2,7 @@
 /*
  * Validates BGPPeers and resolves their addresses, timers, passwords and references.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,7 +84,7 @@ static void derive_timers(const struct bgppeer *p, struct config_peer *out)
 	if (p->hold_ns != DURATION_UNSET && p->keepalive_ns == DURATION_UNSET)
 		out->keepalive_ns = p->hold_ns / 3;
 	else if (p->hold_ns == DURATION_UNSET && p->keepalive_ns != DURATION_UNSET &&
-		 __builtin_mul_overflow(p->keepalive_ns, 3, &out->hold_ns))
+		 ckd_mul(&out->hold_ns, p->keepalive_ns, 3))
 		out->hold_ns = INT64_MAX;
 }
 

@@ -5,7 +5,6 @@
 #ifndef SERVE_AUTHCACHE_H
 #define SERVE_AUTHCACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -495,8 +495,8 @@ static int serve_start_lws(struct serve *s, const struct serve_options *o)
 		.provided_client_ssl_ctx = s->unused_client_ctx,
 		.vhost_name = s->name,
 		/* Keep the UID and GID. The field types differ between library versions. */
-		.gid = (__typeof__(info.gid))-1,
-		.uid = (__typeof__(info.uid))-1,
+		.gid = (typeof(info.gid))-1,
+		.uid = (typeof(info.uid))-1,
 		.user = s,
 	};
 

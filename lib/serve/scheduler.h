@@ -7,8 +7,6 @@
 #ifndef LIB_SERVE_SCHEDULER_H
 #define LIB_SERVE_SCHEDULER_H
 
-#include <stdbool.h>
-
 #include "metallb/clock.h"
 #include "metallb/ip.h"
 #include "metallb/list.h"

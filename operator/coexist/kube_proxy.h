@@ -7,8 +7,6 @@
 #ifndef OPERATOR_KUBE_PROXY_H
 #define OPERATOR_KUBE_PROXY_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 #include "metallb/err.h"
 

@@ -6,8 +6,6 @@
 #ifndef OPERATOR_COEXIST_WORKLOAD_H
 #define OPERATOR_COEXIST_WORKLOAD_H
 
-#include <stdbool.h>
-
 struct json_object;
 
 enum workload_kind {

@@ -6,7 +6,6 @@
 #ifndef OPERATOR_RUNS_H
 #define OPERATOR_RUNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

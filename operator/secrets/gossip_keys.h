@@ -7,8 +7,6 @@
 #ifndef OPERATOR_SECRETS_GOSSIP_KEYS_H
 #define OPERATOR_SECRETS_GOSSIP_KEYS_H
 
-#include <stdbool.h>
-
 #include "metallb/json.h"
 
 #define GOSSIP_KEYS_SUFFIX "-keys" /* appended to the gossip Secret's name */

@@ -6,8 +6,6 @@
 #ifndef OPERATOR_SECRETS_PASSWORDS_H
 #define OPERATOR_SECRETS_PASSWORDS_H
 
-#include <stdbool.h>
-
 struct kube_client;
 struct password_sync;
 

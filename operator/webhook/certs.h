@@ -11,7 +11,6 @@
 #ifndef OPERATOR_CERTS_H
 #define OPERATOR_CERTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
 #ifndef OPERATOR_WEBHOOK_JSON_SUPERSET_H
 #define OPERATOR_WEBHOOK_JSON_SUPERSET_H
 
-#include <stdbool.h>
-
 struct json_object;
 
 /*

@@ -31,8 +31,8 @@ void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd);
  */
 void bfd_echo_sync(struct bfd_echo *e, const struct bfd_session *s, usec_t now);
 /* Runs the transmit timer. Returns true if Detect Mult consecutive packets were lost. */
-bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
-		   const struct random_source *rnd) __attribute__((warn_unused_result));
+[[nodiscard]] bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
+				 const struct random_source *rnd);
 /*
  * Writes an echo packet, including the IP header, to `out`. Returns the packet length in bytes, or
  * 0 if no packet is due.
@@ -47,13 +47,12 @@ struct bfd_echo_packet {
 	uint8_t nonce[8];
 };
 /* Decodes an echo packet, starting at its IP header. Returns NULL or a static drop reason. */
-const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet *pkt)
-	__attribute__((warn_unused_result));
+[[nodiscard]] const char *bfd_echo_decode(const void *data, size_t len,
+					  struct bfd_echo_packet *pkt);
 /*
  * Handles an echo packet that the peer looped back. Returns NULL on success, or a drop reason if
  * the packet has the wrong nonce or an unexpected sequence number.
  */
-const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
-	__attribute__((warn_unused_result));
+[[nodiscard]] const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt);
 
 #endif

@@ -67,7 +67,7 @@ static int message_apply(const struct nlmsghdr *head, void *user)
 static void on_events(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct bfd *b = container_of(w, struct bfd, neighbors.io);
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
+	alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
 
 	(void)loop;
 	(void)revents;
@@ -120,7 +120,7 @@ void bfd_neighbors_close(struct bfd *b)
 /* Adds an entry with the kernel's current state. Returns 0 or -errno. */
 static int entry_add(struct bfd_neighbors *cache, const struct neighbor_key *key)
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 	struct ndmsg *nd;
 

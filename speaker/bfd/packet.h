@@ -6,7 +6,6 @@
 #ifndef BFD_PACKET_H
 #define BFD_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -42,8 +41,7 @@ struct bfd_packet {
  * Decodes a packet and runs the session-independent checks of RFC 5880 section 6.8.6. Returns NULL
  * or a static drop reason.
  */
-const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *pkt)
-	__attribute__((warn_unused_result));
+[[nodiscard]] const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *pkt);
 /* Encodes a packet. pkt->auth must be false. */
 void bfd_packet_encode(const struct bfd_packet *pkt, uint8_t out[BFD_PACKET_LEN]);
 

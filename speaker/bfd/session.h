@@ -71,8 +71,8 @@ void bfd_session_set_admin(struct bfd_session *s, bool down, usec_t now);
 /* Takes the session down with the diagnostic Echo Function Failed. The session must be Up. */
 void bfd_session_echo_failed(struct bfd_session *s, usec_t now);
 /* Handles a control packet (RFC 5880 section 6.8.6). Returns NULL or a static drop reason. */
-const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt, usec_t now,
-			     const struct random_source *rnd) __attribute__((warn_unused_result));
+[[nodiscard]] const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt,
+					   usec_t now, const struct random_source *rnd);
 /* Runs the detection and transmit timers. */
 void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_source *rnd);
 /* Returns the time of the next tick, or USEC_NEVER if no timer is running. */

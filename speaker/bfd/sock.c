@@ -348,7 +348,7 @@ int bfd_net_send(const struct bfd_net *n, const struct bfd_send *out)
 {
 	int fd = n->tx[ip_family_index(out->path->remote.family)];
 	uint8_t data[BFD_PACKET_LEN];
-	_Alignas(struct cmsghdr) char control[CONTROL_MAX] = {0};
+	alignas(struct cmsghdr) char control[CONTROL_MAX] = {0};
 	struct sockaddr_storage to = {0};
 	struct iovec iov = {data, sizeof(data)};
 	struct msghdr m = {

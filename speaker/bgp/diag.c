@@ -87,7 +87,7 @@ int diag_parse(const void *data, size_t len, struct diag_list *out)
 /* Reads one datagram from a sock_diag socket. Returns like diag_parse(). */
 static int diag_read(int fd, struct diag_list *out)
 {
-	_Alignas(struct nlmsghdr) uint8_t data[MESSAGE_MAX];
+	alignas(struct nlmsghdr) uint8_t data[MESSAGE_MAX];
 	ssize_t n = recv(fd, data, sizeof(data), 0);
 
 	return n < 0 ? -errno : diag_parse(data, (size_t)n, out);
@@ -120,7 +120,7 @@ static void port_program_build(struct buf *code, uint16_t port)
 /* The kernel writes each part of a dump during the preceding call, so no read has to wait. */
 static int dump(int fd, uint8_t family, uint16_t port, struct diag_list *out)
 {
-	_Alignas(struct nlmsghdr) uint8_t data[128] = {0};
+	alignas(struct nlmsghdr) uint8_t data[128] = {0};
 	_cleanup_(buf_fini) struct buf code = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(data);
 	struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(head, sizeof(*request));

@@ -6,7 +6,6 @@
 #ifndef BGP_DIAG_H
 #define BGP_DIAG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

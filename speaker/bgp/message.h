@@ -8,7 +8,6 @@
 #ifndef BGP_MESSAGE_H
 #define BGP_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -124,8 +123,8 @@ struct bgp_open {
 /* Writes an OPEN. Like all encoders here, it includes the message header. */
 void bgp_open_encode(struct wr *w, const struct bgp_open *o);
 /* Decodes an OPEN body (without the header) and runs the configuration-independent checks. */
-bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o, struct bgp_error *e)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o,
+				   struct bgp_error *e);
 
 /* Writes the header of a message whose body has `body` bytes. */
 void bgp_header_encode(struct wr *w, uint8_t type, size_t body);
@@ -178,15 +177,14 @@ struct bgp_update {
 	bool withdraw, multiprotocol;
 };
 /* Starts an announcement in `out`. Returns false if the family has no usable next hop. */
-bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
-		      const struct bgp_encoding *enc, const struct route_attrs *attrs,
-		      enum ip_family family) __attribute__((warn_unused_result));
+[[nodiscard]] bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
+				    const struct bgp_encoding *enc, const struct route_attrs *attrs,
+				    enum ip_family family);
 /* Starts a withdrawal in `out`. */
 void bgp_update_begin_withdraw(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 			       enum ip_family family);
 /* Appends a prefix. Returns false, writing nothing, if the message is full. */
-bool bgp_update_add(struct bgp_update *u, const struct prefix *p)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool bgp_update_add(struct bgp_update *u, const struct prefix *p);
 /* Completes the UPDATE and returns the message length in bytes. */
 size_t bgp_update_end(struct bgp_update *u);
 /* Writes an End-of-RIB marker (RFC 4724 section 2) and returns its length. */

@@ -9,7 +9,6 @@
 #ifndef BGP_RA_H
 #define BGP_RA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

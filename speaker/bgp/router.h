@@ -22,8 +22,7 @@ struct bgp_router {
  * Validates a session configuration, using the BGPPeer rules. Returns false and sets `err` if
  * invalid.
  */
-bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err);
 
 /* Initializes a router without peers. Borrows `random`; see struct bgp_options for the rest. */
 void bgp_router_init(struct bgp_router *r, const struct random_source *random,
@@ -52,9 +51,9 @@ void bgp_router_take_over(struct bgp_router *r);
  * Returns false and sets `err` if the peer is unknown, there are too many routes, or a route is
  * invalid. In the last case, the valid routes are still applied.
  */
-bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct bgp_route *routes,
-			   size_t n, usec_t now, struct err *err)
-	__attribute__((warn_unused_result));
+[[nodiscard]] bool bgp_router_set_routes(struct bgp_router *r, const char *peer,
+					 const struct bgp_route *routes, size_t n, usec_t now,
+					 struct err *err);
 /*
  * Drains all peers: tags routes with GRACEFUL_SHUTDOWN (RFC 8326) and withdraws them after `wait`.
  * If `end` is set, sessions then close with Cease/Administrative Shutdown and `reason`; otherwise

@@ -110,7 +110,7 @@ static void put_link_bandwidth(struct wr *w, const struct bgp_encoding *enc, uin
 	float value = (float)bandwidth;
 	uint32_t bits;
 
-	_Static_assert(sizeof(value) == sizeof(bits), "IEEE 754 single precision");
+	static_assert(sizeof(value) == sizeof(bits), "IEEE 754 single precision");
 	if (bandwidth == 0)
 		return;
 	memcpy(&bits, &value, sizeof(bits));

@@ -133,7 +133,7 @@ int nfnetlink_add_counter(const struct nlmsghdr *head, void *user)
 
 int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink_totals *totals)
 {
-	_Alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
+	alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
 	struct nlmsghdr *head =
 		nftnl_nlmsg_build_hdr(buf, NFT_MSG_GETOBJ, NFPROTO_UNSPEC, NLM_F_DUMP, 0);
 
@@ -149,7 +149,7 @@ int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink
 
 bool nfnetlink_exists(struct nfnetlink *nl, uint8_t family, const char *table, const char *chain)
 {
-	_Alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
+	alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
 	struct nlmsghdr *head = nftnl_nlmsg_build_hdr(
 		buf, chain ? NFT_MSG_GETCHAIN : NFT_MSG_GETTABLE, family, 0, 0);
 

@@ -6,8 +6,6 @@
 #ifndef SPEAKER_DATAPLANE_NFNETLINK_H
 #define SPEAKER_DATAPLANE_NFNETLINK_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 #include "speaker/net/netlink_datagram.h"
 

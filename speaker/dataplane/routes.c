@@ -118,7 +118,7 @@ void routes_encode(const struct route_entry *e, bool add, struct buf *out)
 {
 	static const uint16_t types[2][2] = {{RTM_DELROUTE, RTM_NEWROUTE},
 					     {RTM_DELRULE, RTM_NEWRULE}};
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(message);
 	struct rtmsg *rt = mnl_nlmsg_put_extra_header(head, sizeof(*rt));
 

@@ -15,7 +15,6 @@
 #ifndef SPEAKER_DATAPLANE_SELFTEST_H
 #define SPEAKER_DATAPLANE_SELFTEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "metallb/clock.h"

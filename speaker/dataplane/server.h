@@ -6,8 +6,6 @@
 #ifndef SPEAKER_DATAPLANE_SERVER_H
 #define SPEAKER_DATAPLANE_SERVER_H
 
-#include <stdbool.h>
-
 /*
  * Executes requests in order until the speaker closes `channel` or sends an oversized request. The
  * kernel keeps the tables afterward. A malformed request fails with -EBADMSG for every table.

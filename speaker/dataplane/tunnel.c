@@ -76,7 +76,7 @@ static uint8_t family_of(const struct ip *ip)
 
 void tunnel_remove(struct buf *out)
 {
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_DELLINK, NLM_F_ACK);
 
 	mnl_nlmsg_put_extra_header(head, sizeof(struct ifinfomsg));
@@ -103,7 +103,7 @@ void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers
 {
 	const struct ip *local = tunnel_local(peers, n);
 	const struct mac mac = tunnel_mac(self);
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
 
 	mnl_nlmsg_put_extra_header(head, sizeof(struct ifinfomsg));
@@ -118,7 +118,7 @@ void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers
 
 static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 {
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_SETLINK, 0);
 	struct ifinfomsg *link = mnl_nlmsg_put_extra_header(head, sizeof(*link));
 
@@ -142,7 +142,7 @@ static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 /* Brings the VXLAN interface up with NOARP, so that the speaker announces no VIPs there. */
 static void link_up(struct buf *out, unsigned ifindex)
 {
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_SETLINK, 0);
 	struct ifinfomsg *link = mnl_nlmsg_put_extra_header(head, sizeof(*link));
 
@@ -158,7 +158,7 @@ static void link_up(struct buf *out, unsigned ifindex)
 static void add_address(struct buf *out, unsigned ifindex)
 {
 	static const struct ip ip = {IP_V4, {127, 77, 0, 1}};
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
 	struct ifaddrmsg *address = mnl_nlmsg_put_extra_header(head, sizeof(*address));
 
@@ -172,7 +172,7 @@ static void add_address(struct buf *out, unsigned ifindex)
 
 static void add_route(struct buf *out, unsigned ifindex, const struct prefix *to, uint16_t flags)
 {
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_NEWROUTE, NLM_F_CREATE | flags);
 	struct rtmsg *route = mnl_nlmsg_put_extra_header(head, sizeof(*route));
 
@@ -191,7 +191,7 @@ static void add_route(struct buf *out, unsigned ifindex, const struct prefix *to
 static void add_neighbor(struct buf *out, unsigned ifindex, uint8_t family, const struct ip *ip,
 			 const struct mac *mac)
 {
-	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
 	struct nlmsghdr *head = begin(message, RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE);
 	struct ndmsg *entry = mnl_nlmsg_put_extra_header(head, sizeof(*entry));
 

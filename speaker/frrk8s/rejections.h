@@ -9,8 +9,6 @@
 #ifndef METALLB_SPEAKER_FRRK8S_REJECTIONS_H
 #define METALLB_SPEAKER_FRRK8S_REJECTIONS_H
 
-#include <stdbool.h>
-
 #include "metallb/table.h"
 
 struct json_object;

@@ -10,8 +10,6 @@
 #ifndef METALLB_SPEAKER_FRRK8S_SYNC_H
 #define METALLB_SPEAKER_FRRK8S_SYNC_H
 
-#include <stdbool.h>
-
 #include "metallb/clock.h"
 #include "metallb/keys.h"
 #include "speaker/frrk8s/rejections.h"

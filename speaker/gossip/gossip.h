@@ -7,7 +7,6 @@
 #define GOSSIP_GOSSIP_H
 
 #include <ev.h>
-#include <stdbool.h>
 
 #include "metallb/err.h"
 #include "speaker/gossip/swim.h"

@@ -6,7 +6,6 @@
 #ifndef GOSSIP_LZW_H
 #define GOSSIP_LZW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"

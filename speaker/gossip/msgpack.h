@@ -7,7 +7,6 @@
 #ifndef GOSSIP_MSGPACK_H
 #define GOSSIP_MSGPACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef GOSSIP_SEAL_H
 #define GOSSIP_SEAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

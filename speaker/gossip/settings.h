@@ -6,7 +6,6 @@
 #ifndef GOSSIP_SETTINGS_H
 #define GOSSIP_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

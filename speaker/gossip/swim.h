@@ -12,7 +12,6 @@
 #ifndef GOSSIP_SWIM_H
 #define GOSSIP_SWIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,8 +5,6 @@
 #ifndef SPEAKER_HEALTH_FSM_H
 #define SPEAKER_HEALTH_FSM_H
 
-#include <stdbool.h>
-
 #include "metallb/health_report.h"
 
 enum node_event {

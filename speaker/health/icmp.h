@@ -6,7 +6,6 @@
 #ifndef SPEAKER_HEALTH_ICMP_H
 #define SPEAKER_HEALTH_ICMP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

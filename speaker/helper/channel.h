@@ -8,8 +8,6 @@
 #ifndef SPEAKER_HELPER_CHANNEL_H
 #define SPEAKER_HELPER_CHANNEL_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 
 /* Starts a request in the empty buffer `out`. Append the body, then call channel_request_end(). */

@@ -30,7 +30,7 @@ bool helper_stop(struct ev_loop *loop);
  * speaker cannot start another helper, so it must be restarted. As after a crash, it withdraws
  * nothing.
  */
-_Noreturn void helper_lost(int channel);
+[[noreturn]] void helper_lost(int channel);
 
 /* Returns the borrowed channel to the data plane's helper, or -1 if there is none. */
 int helper_data_plane_channel(void);

@@ -6,8 +6,6 @@
 #ifndef METALLB_LAYER2_MEMBERSHIPS_H
 #define METALLB_LAYER2_MEMBERSHIPS_H
 
-#include <stdbool.h>
-
 #include "metallb/ip.h"
 
 struct memberships;

@@ -9,7 +9,6 @@
 #ifndef METALLB_LAYER2_RESPONDER_H
 #define METALLB_LAYER2_RESPONDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef SPEAKER_NET_CHECKSUM_H
 #define SPEAKER_NET_CHECKSUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef METALLB_SPEAKER_EXCLUDE_H
 #define METALLB_SPEAKER_EXCLUDE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

@@ -5,7 +5,6 @@
 #ifndef SPEAKER_NET_FRAME_H
 #define SPEAKER_NET_FRAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #ifndef METALLB_SPEAKER_LINKS_H
 #define METALLB_SPEAKER_LINKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/api.h"

@@ -45,7 +45,7 @@ struct netlink {
 
 static void dump_request(struct netlink *nl, uint16_t type)
 {
-	_Alignas(struct nlmsghdr) char buf[128] = {0};
+	alignas(struct nlmsghdr) char buf[128] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 
 	head->nlmsg_type = type;

@@ -5,7 +5,6 @@
 #ifndef METALLB_SPEAKER_NETLINK_PARSE_H
 #define METALLB_SPEAKER_NETLINK_PARSE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,7 @@
 static int transact(struct mnl_socket *sock, const struct nlmsghdr *request,
 		    netlink_message_fn *on_reply, void *user)
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
+	alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
 	struct timeval limit = {.tv_sec = 1};
 	int r;
 
@@ -61,7 +61,7 @@ static void address_put(struct nlmsghdr *head, uint16_t type, const struct ip *i
 bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 		       struct nl_event *route)
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
+	alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 	struct rtmsg *rt;
 

@@ -6,8 +6,6 @@
 #ifndef SPEAKER_OPTIONS_OPTIONS_H
 #define SPEAKER_OPTIONS_OPTIONS_H
 
-#include <stdbool.h>
-
 #include "metallb/clock.h"
 #include "metallb/config.h"
 #include "metallb/err.h"

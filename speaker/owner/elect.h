@@ -6,7 +6,6 @@
 #ifndef SPEAKER_OWNER_ELECT_H
 #define SPEAKER_OWNER_ELECT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef SPEAKER_PLAN_NODE_DETAIL_H
 #define SPEAKER_PLAN_NODE_DETAIL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/clock.h"

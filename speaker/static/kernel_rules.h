@@ -15,7 +15,7 @@
 
 /* One netlink message. */
 struct kernel_request {
-	_Alignas(struct nlmsghdr) uint8_t data[256];
+	alignas(struct nlmsghdr) uint8_t data[256];
 };
 
 /*

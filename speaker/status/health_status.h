@@ -7,7 +7,6 @@
 #define SPEAKER_STATUS_HEALTH_STATUS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 #include "metallb/clock.h"
 

@@ -6,8 +6,6 @@
 #ifndef SPEAKER_STATUS_PRINT_STATUS_H
 #define SPEAKER_STATUS_PRINT_STATUS_H
 
-#include <stdbool.h>
-
 #include "metallb/err.h"
 
 /* Copies /status to stdout, blocking for up to 10 s. Returns false and sets `err` on failure. */

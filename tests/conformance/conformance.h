@@ -8,7 +8,6 @@
 #define METALLB_CONFORMANCE_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/config.h"

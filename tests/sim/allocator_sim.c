@@ -87,7 +87,7 @@ static unsigned rand_below(struct sim *w, unsigned n)
 	return (unsigned)((z ^ (z >> 31)) % n);
 }
 
-static _Noreturn void fail(const struct sim *w, const char *fmt, ...)
+[[noreturn]] static void fail(const struct sim *w, const char *fmt, ...)
 {
 	va_list ap;
 

@@ -8,7 +8,6 @@
 #define SIM_SYSTEM_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 #include "metallb/list.h"
 #include "metallb/writer.h"

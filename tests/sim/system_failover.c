@@ -139,7 +139,7 @@ static void objects_create(struct trial *t, const struct failover_scenario *scen
 
 /* ---- expectations ---- */
 
-__attribute__((noreturn)) static void service_fail(struct trial *t, unsigned k, const char *problem)
+[[noreturn]] static void service_fail(struct trial *t, unsigned k, const char *problem)
 {
 	const struct trial_service *svc = &t->services[k];
 	struct sim *s = &t->s;

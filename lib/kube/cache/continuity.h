@@ -21,7 +21,6 @@
 #ifndef LIB_KUBE_CACHE_CONTINUITY_H
 #define LIB_KUBE_CACHE_CONTINUITY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/clock.h"

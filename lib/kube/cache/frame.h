@@ -5,7 +5,6 @@
 #ifndef LIB_KUBE_CACHE_FRAME_H
 #define LIB_KUBE_CACHE_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"

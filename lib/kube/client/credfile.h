@@ -5,7 +5,6 @@
 #ifndef LIB_KUBE_CLIENT_CREDFILE_H
 #define LIB_KUBE_CLIENT_CREDFILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <time.h>

@@ -5,7 +5,6 @@
 #ifndef LIB_KUBE_CLIENT_PAGE_H
 #define LIB_KUBE_CLIENT_PAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/kube/client/parse.h"

@@ -5,7 +5,6 @@
 #ifndef LIB_KUBE_CLIENT_PARSE_H
 #define LIB_KUBE_CLIENT_PARSE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/json.h"

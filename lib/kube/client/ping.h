@@ -12,7 +12,6 @@
 #define LIB_KUBE_CLIENT_PING_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A server has 15 s to reply, as with client-go. A hang is thus detected after 15 to 20 s. */

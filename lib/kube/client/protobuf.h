@@ -7,7 +7,6 @@
 #ifndef LIB_KUBE_CLIENT_PROTOBUF_H
 #define LIB_KUBE_CLIENT_PROTOBUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 #ifndef LIB_KUBE_CLIENT_READ_BATCH_H
 #define LIB_KUBE_CLIENT_READ_BATCH_H
 
-#include <stdbool.h>
-
 #include "metallb/clock.h"
 
 #define READ_BATCH_INTERVAL   (50 * USEC_PER_MSEC)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/command/options.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "metallb/typo.h"
@@ -188,7 +187,7 @@ const struct cli_flag cli_flags[] = {
 	{'h', "help", AT(help), {0}, "", "show help, in general or for one command"},
 };
 const size_t cli_n_flags = ARRAY_SIZE(cli_flags);
-_Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
+static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
 
 static const char exit_status[] =
 	"0: success. 1: validate or plan found errors, plan --before found changes, convert found "

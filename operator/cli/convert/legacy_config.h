@@ -6,7 +6,6 @@
 #ifndef CLI_CONVERT_LEGACY_CONFIG_H
 #define CLI_CONVERT_LEGACY_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/err.h"

@@ -7,7 +7,6 @@
 #ifndef CLI_CONVERT_LEGACY_READER_H
 #define CLI_CONVERT_LEGACY_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

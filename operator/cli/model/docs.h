@@ -7,7 +7,6 @@
 #define OPERATOR_CLI_MODEL_DOCS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/config.h"

@@ -62,7 +62,7 @@ enum fact {
 
 /* The bit of a fact in a uint64_t mask. */
 #define FACT_BIT(fact) (UINT64_C(1) << (fact))
-_Static_assert(FACT_COUNT <= 64, "the facts no longer fit into a mask");
+static_assert(FACT_COUNT <= 64, "the facts no longer fit into a mask");
 
 /* The facts from which the configuration is built. */
 #define FACT_BITS_CONFIG                                                                           \

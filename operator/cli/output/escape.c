@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/output/escape.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "metallb/json.h"

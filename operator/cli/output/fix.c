@@ -2,7 +2,6 @@
 #include "operator/cli/output/fix.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define WORD_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"

@@ -2,7 +2,6 @@
 #include "operator/cli/output/terminal.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -6,7 +6,6 @@
 #ifndef CLI_OUTPUT_TERMINAL_H
 #define CLI_OUTPUT_TERMINAL_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /*

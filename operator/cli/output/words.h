@@ -5,8 +5,6 @@
 #ifndef CLI_OUTPUT_WORDS_H
 #define CLI_OUTPUT_WORDS_H
 
-#include <stdbool.h>
-
 #include "metallb/buf.h"
 
 bool words_contain(const char *words, const char *word);

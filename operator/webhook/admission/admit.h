@@ -6,7 +6,6 @@
 #ifndef OPERATOR_ADMIT_H
 #define OPERATOR_ADMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "metallb/buf.h"

@@ -14,7 +14,6 @@
 #ifndef OPERATOR_REVIEW_WAIT_H
 #define OPERATOR_REVIEW_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "metallb/clock.h"

@@ -7,7 +7,6 @@
 #define TESTS_SUPPORT_PROBE_H
 
 #include <json.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #ifndef TESTS_SUPPORT_SANDBOX_ATTACKS_H
 #define TESTS_SUPPORT_SANDBOX_ATTACKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct attack {

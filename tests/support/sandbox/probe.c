@@ -26,7 +26,7 @@ static void attack(void)
 int ev_run(struct ev_loop *loop, int flags)
 {
 	static bool done;
-	__typeof__(ev_run) *real;
+	typeof(ev_run) *real;
 
 	*(void **)&real = dlsym(RTLD_NEXT, "ev_run");
 	/* The speaker's helpers inherit LD_PRELOAD. */

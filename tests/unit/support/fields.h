@@ -22,7 +22,6 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -43,7 +42,7 @@ struct field {
 	const void *value; /* the changed value; NULL flips the lowest bit of the first byte */
 };
 
-#define FIELD_MEMBER(type, member) __typeof__(((type *)0)->member)
+#define FIELD_MEMBER(type, member) typeof(((type *)0)->member)
 #define FIELD_ENTRY(type, member, role, value)                                                     \
 	{                                                                                          \
 #member, offsetof(type, member), sizeof(FIELD_MEMBER(type, member)), role, value   \
@@ -92,7 +91,7 @@ struct field {
  */
 #define FIELDS_CHECK(object, fields, unchanged)                                                    \
 	do {                                                                                       \
-		FIELDS_COMPLETE(__typeof__(*(object)), fields);                                    \
+		FIELDS_COMPLETE(typeof(*(object)), fields);                                        \
 		uint8_t *bytes_ = (uint8_t *)(object), saved_[sizeof(*(object))];                  \
 		memcpy(saved_, bytes_, sizeof(saved_));                                            \
 		assert_true(unchanged);                                                            \

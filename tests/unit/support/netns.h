@@ -10,8 +10,6 @@
 #ifndef TESTS_UNIT_SUPPORT_NETNS_H
 #define TESTS_UNIT_SUPPORT_NETNS_H
 
-#include <stdbool.h>
-
 #define EXIT_SKIPPED 77 /* the exit status of a test program that cannot run on this machine */
 
 /*

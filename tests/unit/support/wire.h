@@ -6,7 +6,6 @@
 #ifndef TESTS_UNIT_SUPPORT_WIRE_H
 #define TESTS_UNIT_SUPPORT_WIRE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* NODE, PEER1, PEER2 and ROUTER are on the link. The other hosts are behind the router. */

@@ -273,7 +273,7 @@ static void test_table_records(void **state)
 	table_init(&t);
 	for (size_t i = 0; i < sizeof(key) - 1; i++) {
 		record = table_ensure(&t, key, sizeof(*record));
-		assert_int_equal((uintptr_t)record % _Alignof(uint64_t), 0);
+		assert_int_equal((uintptr_t)record % alignof(uint64_t), 0);
 		assert_int_equal(*record, 0);
 		*record = i;
 		key[i] = 'k';
@@ -377,7 +377,7 @@ static void test_arena(void **state)
 	for (size_t i = 0; i < 2000; i++) {
 		uint8_t *p = arena_alloc(a, i);
 
-		assert_int_equal((uintptr_t)p % _Alignof(max_align_t), 0);
+		assert_int_equal((uintptr_t)p % alignof(max_align_t), 0);
 		for (size_t j = 0; j < i; j++)
 			assert_int_equal(p[j], 0);
 		memset(p, 0xff, i);
@@ -389,7 +389,7 @@ static void test_arena(void **state)
 	char *s = arena_strdup(a, "text");
 	uint64_t *aligned = arena_alloc(a, 80);
 
-	assert_int_equal((uintptr_t)aligned % _Alignof(max_align_t), 0);
+	assert_int_equal((uintptr_t)aligned % alignof(max_align_t), 0);
 	*aligned = UINT64_MAX;
 	assert_string_equal(arena_strndup(a, "0123456789x", 10), "0123456789");
 	assert_string_equal(s, "text");

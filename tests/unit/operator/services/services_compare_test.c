@@ -14,10 +14,6 @@
 #include "tests/unit/support/fields.h"
 #include "tests/unit/support/helpers.h"
 
-/* gcc 12 does not clear the padding after an array of padded structs, such as `events`. */
-#undef FIELDS_CLEAR_PADDING
-#define FIELDS_CLEAR_PADDING(object) false
-
 #define MESSAGE "192.0.2.1 from pool p, 2001:db8::1 from pool p"
 
 #define SHARING "uses TCP/80"

@@ -176,7 +176,7 @@ static void router_expect(enum bfd_state state)
 	struct bfd_packet pkt;
 
 	do {
-		_Alignas(struct cmsghdr) char control[128];
+		alignas(struct cmsghdr) char control[128];
 		uint8_t data[64];
 		struct sockaddr_storage ss;
 		struct msghdr m = {.msg_name = &ss,

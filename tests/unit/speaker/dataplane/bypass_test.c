@@ -254,7 +254,7 @@ static void test_conntrack(void **state)
 	build(&lab, 3 * USEC_PER_SEC); /* An update does not restart the pause grace. */
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		usec_t now = 1 + cases[i].age;
-		_Alignas(struct nlmsghdr) char bytes[256] = {0};
+		alignas(struct nlmsghdr) char bytes[256] = {0};
 		_cleanup_(buf_fini) struct buf out = {0};
 		struct nlmsghdr *m = mnl_nlmsg_put_header(bytes);
 		struct nfgenmsg *header = mnl_nlmsg_put_extra_header(m, sizeof(*header));
@@ -320,7 +320,7 @@ static unsigned bypassed_at_costs(const size_t *costs)
 	static const char *ranges[BYPASS_VIP_COST_MAX];
 	_cleanup_(lab_fini) struct lab lab = {0};
 	struct service services[8];
-	__typeof__(*lab.vips) vips[ARRAY_SIZE(services)];
+	typeof(*lab.vips) vips[ARRAY_SIZE(services)];
 	unsigned mask = 0;
 	size_t n = 0;
 

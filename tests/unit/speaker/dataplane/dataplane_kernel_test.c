@@ -213,7 +213,7 @@ static void test_message_lengths(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_Alignas(struct nlmsghdr) uint8_t data[64] = {0};
+		alignas(struct nlmsghdr) uint8_t data[64] = {0};
 		int messages = 0;
 
 		memcpy(data, &(struct nlmsghdr){cases[i].first, NLMSG_MIN_TYPE},

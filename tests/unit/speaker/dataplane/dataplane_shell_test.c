@@ -61,8 +61,8 @@ static struct {
 
 /* The linker redirects these three functions. */
 usec_t __wrap_clock_now(void);
-__typeof__(member_list_read) __wrap_member_list_read;
-__typeof__(nfnetlink_send) __wrap_nfnetlink_send, __real_nfnetlink_send;
+typeof(member_list_read) __wrap_member_list_read;
+typeof(nfnetlink_send) __wrap_nfnetlink_send, __real_nfnetlink_send;
 
 usec_t __wrap_clock_now(void)
 {

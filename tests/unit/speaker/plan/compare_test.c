@@ -317,7 +317,7 @@ static void test_record_route(void **state)
 	sample_init(&s);
 	for (size_t i = 0; i < 2; i++) {
 		/* The ignored strings are copied, so they must stay valid when a bit flips. */
-		_Alignas(2) char text[] = "aa";
+		alignas(2) char text[] = "aa";
 
 		s.routes[i].advertisement = s.routes[i].service = text;
 		FIELDS_CHECK(&s.routes[i], fields, records_as_sample(&s.d));
