@@ -144,7 +144,9 @@ def known_flags(code):
 
 
 def script_flags(path):
-    return set(re.findall(r"--([a-z0-9][a-z0-9-]*)", (ROOT / path).read_text()))
+    text = (ROOT / path).read_text()
+    shared = {"help"} if '\n. "$(dirname "$0")/lib.sh"\n' in text else set()
+    return shared.union(re.findall(r"--([a-z0-9][a-z0-9-]*)", text))
 
 
 def named_flags(page):
