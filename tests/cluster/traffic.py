@@ -121,7 +121,7 @@ class Load(Worker):
         self._timeout = timeout
         self._retry_reset = retry_reset
         self.resets = 0  # number of requests that were retried after a TCP reset
-        self.requests = []
+        self.requests = []  # in order of completion
 
     def body(self):
         asyncio.run(self._run())

@@ -146,7 +146,7 @@ def test_one_of_two_nics_fails(kubeadm, admin, vip):
             everyday.sleep_until(deadline + 1)
     finally:
         kubeadm.lan.unplug(port)
-    assert load.requests[-1].at > deadline and failures(load, deadline) == []
+    assert max(request.at for request in load.requests) > deadline and failures(load, deadline) == []
 
 
 def test_power_cut(kubeadm, admin):
@@ -180,7 +180,7 @@ def test_power_cut(kubeadm, admin):
     finally:
         late.power_on()
     assert {mac for replies in probe.replies.values() for _, mac in replies} == {early.mac}
-    assert load.requests[-1].at > deadline and failures(load, deadline) == []
+    assert max(request.at for request in load.requests) > deadline and failures(load, deadline) == []
 
 
 def test_rolling_update_keeps_draining_connections(kubeadm, admin):

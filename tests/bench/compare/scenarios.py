@@ -186,6 +186,12 @@ def _roll_to(lab, name, node, container):
     lab.wait(lambda: [pod_ready(pod) and pod["spec"]["nodeName"] for pod in lab.cluster.pods(lab.namespace, app=name)] == [node], 120, "the rollout")
 
 
+def _wait_for_success(lab, load):
+    """Waits until a request that is sent from now on succeeds."""
+    since = time.monotonic()
+    lab.wait(lambda: any(request.ok and request.at > since for request in load.requests), 5, "the Service to recover")
+
+
 def rollout(system, size):
     """Two rollouts of one pod behind a layer 2 Service with policy Local: to another node and back, because the election favors one of them.
 
@@ -208,7 +214,7 @@ def rollout(system, size):
                     time.sleep(size.settle_s / 3)
                     _roll_to(lab, name, node, container)
                 time.sleep(size.settle_s / 6)
-            assert load.requests[-1].ok, "the Service did not recover"
+                _wait_for_success(lab, load)
             results |= {f"{variant}_requests": sum(not request.ok or request.seconds >= 1 for request in load.requests),
                         f"{variant}_downloads": downloads.broken}
             if variant == "hook":  # The README's titles round these totals.
