@@ -187,9 +187,9 @@ def _roll_to(lab, name, node, container):
 
 
 def _wait_for_success(lab, load):
-    """Waits until a request that is sent from now on succeeds."""
+    """Waits until a request that is sent from now on succeeds without losing its SYN."""
     since = time.monotonic()
-    lab.wait(lambda: any(request.ok and request.at > since for request in load.requests), 5, "the Service to recover")
+    lab.wait(lambda: any(request.ok and request.seconds < 1 and request.at > since for request in load.requests), 5, "the Service to recover")
 
 
 def rollout(system, size):
@@ -215,6 +215,7 @@ def rollout(system, size):
                     _roll_to(lab, name, node, container)
                 time.sleep(size.settle_s / 6)
                 _wait_for_success(lab, load)
+            assert max(load.requests, key=lambda request: request.at).ok, "the Service did not recover"
             results |= {f"{variant}_requests": sum(not request.ok or request.seconds >= 1 for request in load.requests),
                         f"{variant}_downloads": downloads.broken}
             if variant == "hook":  # The README's titles round these totals.
