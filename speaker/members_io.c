@@ -41,19 +41,20 @@ static bool keys_read(const struct speaker_options *opt, struct gsp_keyring *key
 {
 	*keys = (struct gsp_keyring){0};
 	*found = false;
-	for (int i = 0; i < GSP_KEYS_MAX; i++) {
+	for (int i = 0; i < GSP_SECRETS_MAX; i++) {
 		_cleanup_free_ char *path =
 			i == 0 ? xasprintf("%s/secretkey", opt->ml_secret_key_path)
 			       : xasprintf("%s/key%d", opt->ml_secret_key_path, i);
 		_cleanup_(buf_fini) struct buf secret = {0};
 		int r = file_read(path, FILE_MAX, &secret);
-		struct gsp_key key;
 
 		if (r < 0 && r != -ENOENT)
 			return err_set(err, "%s: %s", path, strerror(-r));
 		*found |= r == 0;
-		if (r == 0 && gsp_derive_key(buf_str(&secret), secret.len, &key))
-			gsp_keyring_add(keys, key.bytes, key.len);
+		const char *error = gsp_keyring_add_secret(keys, buf_str(&secret), secret.len);
+
+		if (error)
+			return err_set(err, "%s: %s", path, error);
 	}
 	return true;
 }

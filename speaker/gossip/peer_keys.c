@@ -10,7 +10,7 @@
 
 void gsp_peer_used(struct gsp_peer_keys *p, size_t key)
 {
-	p->used |= (uint8_t)(1u << key);
+	p->used |= (uint16_t)(1u << key);
 }
 
 size_t gsp_peer_key(const struct gsp_peer_keys *p, const struct gsp_keyring *ring)
@@ -27,8 +27,9 @@ size_t gsp_peer_next_keys(struct gsp_peer_keys *p, const struct gsp_keyring *rin
 	size_t best = gsp_peer_key(p, ring), n = 0;
 
 	if (!p->used) {
-		for (; n < ring->n; n++)
-			keys[n] = &ring->keys[n];
+		for (size_t i = 0; i < ring->n; i++)
+			if (!ring->keys[i].dormant)
+				keys[n++] = &ring->keys[i];
 		return n;
 	}
 	keys[n++] = &ring->keys[best];

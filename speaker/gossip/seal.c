@@ -24,17 +24,24 @@ static size_t ring_index(const struct gsp_keyring *ring, const void *key, size_t
 	return i;
 }
 
-const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t len)
+static const char *ring_append(struct gsp_keyring *ring, const struct gsp_key *key)
 {
-	if (len != 16 && len != 24 && len != 32)
-		return "a key must have 16, 24 or 32 bytes";
-	if (ring_index(ring, key, len) < ring->n)
+	if (ring_index(ring, key->bytes, key->len) < ring->n)
 		return NULL;
 	if (ring->n == GSP_KEYS_MAX)
 		return "too many keys";
-	memcpy(ring->keys[ring->n].bytes, key, len);
-	ring->keys[ring->n++].len = len;
+	ring->keys[ring->n++] = *key;
 	return NULL;
+}
+
+const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t len)
+{
+	struct gsp_key copy = {.len = len};
+
+	if (len != 16 && len != 24 && len != 32)
+		return "a key must have 16, 24 or 32 bytes";
+	memcpy(copy.bytes, key, len);
+	return ring_append(ring, &copy);
 }
 
 bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *files)
@@ -44,7 +51,7 @@ bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *file
 	if (files->n == 0)
 		return false;
 	for (size_t i = 0; i < ring->n && next.n < GSP_KEYS_MAX; i++)
-		gsp_keyring_add(&next, ring->keys[i].bytes, ring->keys[i].len);
+		ring_append(&next, &ring->keys[i]);
 	bool same = next.n == ring->n;
 
 	for (size_t i = 0; i < next.n; i++)
@@ -53,25 +60,30 @@ bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *file
 	return !same;
 }
 
-bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key)
+const char *gsp_keyring_add_secret(struct gsp_keyring *ring, const void *secret, size_t len)
 {
 	/*
-	 * SHA-256 of empty input. MetalLB appends this hash to the secret and keeps the first 32
-	 * bytes.
+	 * SHA-256 of empty input. MetalLB 0.16.1 appends this hash to the secret and keeps the
+	 * first 32 bytes. 0.16.2 hashes the secret.
 	 */
 	static const uint8_t tail[GSP_KEY_MAX] = {
 		0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
 		0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
 		0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55,
 	};
+	struct gsp_key padded = {.len = GSP_KEY_MAX};
+	struct gsp_key hashed = {.len = GSP_KEY_MAX, .dormant = true};
 	size_t n = MIN(len, GSP_KEY_MAX);
 
 	if (len == 0)
-		return false;
-	memcpy(key->bytes, secret, n);
-	memcpy(key->bytes + n, tail, GSP_KEY_MAX - n);
-	key->len = GSP_KEY_MAX;
-	return true;
+		return NULL;
+	memcpy(padded.bytes, secret, n);
+	memcpy(padded.bytes + n, tail, GSP_KEY_MAX - n);
+	if (!EVP_Digest(secret, len, hashed.bytes, NULL, EVP_sha256(), NULL))
+		return "failed to hash the key";
+	const char *error = ring_append(ring, &padded);
+
+	return error ? error : ring_append(ring, &hashed);
 }
 
 /*

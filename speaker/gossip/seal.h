@@ -13,7 +13,8 @@
 #include "metallb/clock.h"
 #include "metallb/wire.h"
 
-#define GSP_KEYS_MAX         8
+#define GSP_SECRETS_MAX      8
+#define GSP_KEYS_MAX         (2 * GSP_SECRETS_MAX)
 #define GSP_KEY_MAX          32
 #define GSP_NONCE_LEN        12
 #define GSP_TAG_LEN          16
@@ -21,7 +22,8 @@
 
 struct gsp_key {
 	uint8_t bytes[GSP_KEY_MAX];
-	size_t len; /* 16, 24 or 32 */
+	size_t len;   /* 16, 24 or 32 */
+	bool dormant; /* Only decrypts, until some peer has used this key. */
 };
 
 /* keys[0] is the primary (newest) key; see peer_keys.h. An empty ring disables encryption. */
@@ -38,8 +40,12 @@ const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t le
  */
 bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *files);
 
-/* Derives the key from the memberlist Secret as MetalLB does. Returns false if `len` is 0. */
-bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key);
+/*
+ * Appends the two keys that MetalLB derives from a value of the memberlist Secret: that of 0.14.2
+ * to 0.16.1, which our speakers use, and, as a dormant key, that of 0.16.2 and later. An empty
+ * value adds none. Fails if the ring is full or OpenSSL fails.
+ */
+const char *gsp_keyring_add_secret(struct gsp_keyring *ring, const void *secret, size_t len);
 
 /*
  * Encrypts `plain` and appends the version, nonce, ciphertext and tag to `out`. Version 0

@@ -247,7 +247,7 @@ void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_
 	size_t key;
 
 	if (!reason && s->cfg.keyring.n) {
-		reason = gsp_open(&s->cfg.keyring, data, len, NULL, 0, &plain, &key);
+		reason = swim_open(s, data, len, NULL, 0, &plain, &key);
 		if (!reason) {
 			r = rd_init(plain.data, plain.len);
 			swim_record_key(s, from, key);

@@ -22,6 +22,16 @@ static struct gsp_peer_keys *peer_add(struct swim *s, const struct ip *addr)
 	return p;
 }
 
+const char *swim_open(struct swim *s, const void *blob, size_t len, const void *aad, size_t aad_len,
+		      struct buf *plain, size_t *key)
+{
+	const char *reason = gsp_open(&s->cfg.keyring, blob, len, aad, aad_len, plain, key);
+
+	if (!reason)
+		s->cfg.keyring.keys[*key].dormant = false;
+	return reason;
+}
+
 void swim_record_key(struct swim *s, const struct ip *from, size_t key)
 {
 	struct gsp_peer_keys *p;

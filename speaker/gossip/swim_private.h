@@ -148,6 +148,9 @@ uint32_t swim_next_seq(struct swim *s);
 size_t swim_seal_overhead(const struct swim *s);
 
 /* swim_keys.c */
+/* Like gsp_open() with the engine's key ring. The matching key is no longer dormant afterward. */
+const char *swim_open(struct swim *s, const void *blob, size_t len, const void *aad, size_t aad_len,
+		      struct buf *plain, size_t *key);
 /* Records that a message from this address was decrypted with the key at this index. */
 void swim_record_key(struct swim *s, const struct ip *from, size_t key);
 /* Resets a peer's key state, because the peer may have restarted with different keys. */

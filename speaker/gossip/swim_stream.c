@@ -148,14 +148,14 @@ static enum recv_status open_stream(const struct swim *s, bool dialer, struct rd
 	return *reason ? RECV_REJECTED : RECV_COMPLETE;
 }
 
-static const char *decrypt(const struct swim *s, struct rd *r, struct buf *plain, size_t *key)
+static const char *decrypt(struct swim *s, struct rd *r, struct buf *plain, size_t *key)
 {
 	const uint8_t *head = rd_take(r, 1);
 	uint32_t n = rd_u32(r);
 
 	if (n > GSP_STREAM_MAX)
 		return "stream message is too long";
-	return gsp_open(&s->cfg.keyring, r->p, n, head, 5, plain, key);
+	return swim_open(s, r->p, n, head, 5, plain, key);
 }
 
 /* Decompresses `msg` in place if it is a GSP_COMPRESS message. Returns NULL or an error message. */
@@ -179,7 +179,7 @@ static const char *unwrap(struct buf *msg)
  * Parses the bytes received so far, as a response if `dialer` is set. On RECV_COMPLETE, *msg holds
  * the plaintext message. *key is set only if a key decrypted the message.
  */
-static enum recv_status receive(const struct swim *s, bool dialer, struct gsp_framing *framing,
+static enum recv_status receive(struct swim *s, bool dialer, struct gsp_framing *framing,
 				const void *data, size_t len, struct buf *msg, size_t *key,
 				const char **reason)
 {

@@ -618,7 +618,7 @@ static void key_fault(struct testbed *t)
 
 	memcpy(ring.keys[0].bytes, key, sizeof(key));
 	/* The operator retains the previous keys. */
-	for (size_t i = 0; i < t->s.secret.n && ring.n < GSP_KEYS_MAX; i++)
+	for (size_t i = 0; i < t->s.secret.n && ring.n < GSP_SECRETS_MAX; i++)
 		ring.keys[ring.n++] = t->s.secret.keys[i];
 	t->s.secret = ring;
 	sim_log(&t->s, "the gossip key is rotated");

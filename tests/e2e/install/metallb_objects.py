@@ -12,8 +12,8 @@ from tests.helm import metallb
 TOLERATION = {"key": "dedicated", "operator": "Exists"}
 
 
-def metallb_objects(node_ips, vips):
-    """Yields the objects of MetalLB's manifest, with a toleration and an excluded interface added."""
+def metallb_objects(node_ips, vips, speaker_env=()):
+    """Yields the objects of MetalLB's manifest, with a toleration, an excluded interface and `speaker_env` added."""
     def obj(version, kind, name, **rest):
         return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, **rest}
 
@@ -36,7 +36,7 @@ def metallb_objects(node_ips, vips):
         name = pod["serviceAccountName"] = pod["containers"][0]["name"]
         if name == "speaker":
             pod.update(tolerations=[TOLERATION], volumes=[{"name": "memberlist", "secret": {"secretName": "memberlist"}}])
-            pod["containers"][0]["env"].append({"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"})
+            pod["containers"][0]["env"] += [{"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"}, *speaker_env]
         else:
             pod["containers"][0]["env"] = [{"name": "METALLB_ML_SECRET_NAME", "value": "memberlist"}]
         labels = {"app": "metallb", "component": name}
@@ -45,10 +45,10 @@ def metallb_objects(node_ips, vips):
                   spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})
 
 
-def install_metallb(cluster, vips):
+def install_metallb(cluster, vips, speaker_env=()):
     """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
     node_ips = [plan.ip4 for plan in cluster.node_plans]
-    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(node_ips, vips))}
+    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(node_ips, vips, speaker_env))}
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml"], files)
     wait_established(cluster, "crd", "--all")

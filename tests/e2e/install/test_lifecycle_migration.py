@@ -8,10 +8,12 @@ controller is an idle Deployment, and the test writes the Service status and the
 import json
 import time
 
+import pytest
+
 from tests.cluster import traffic
 from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
-from tests.e2e.install.bare import addresses, bare_fixture, elected, preassigned_ips, service  # noqa: F401
+from tests.e2e.install.bare import addresses, bare_cluster, elected, preassigned_ips, service
 from tests.e2e.install.metallb_objects import install_metallb, speakers
 from tests.e2e.install.metallb_resource import assert_not_available
 from tests.e2e.lab import SYSTEM
@@ -143,10 +145,17 @@ def roll_back(cluster, monitor, files):
     assert cluster.get("ConfigMap", "metallb-excludel2", SYSTEM) and not cluster.kubectl("get", "pdb", "-n", SYSTEM, "-o", "name")
 
 
-def test_migrate_and_roll_back(bare):
+@pytest.fixture(name="bare")
+def bare_fixture():
+    with bare_cluster({}) as cluster:
+        yield cluster
+
+
+@pytest.mark.parametrize("speaker_env", [[], [{"name": "HASHES_KEY", "value": "1"}]], ids=["0.16.1", "0.16.2"])
+def test_migrate_and_roll_back(bare, speaker_env):
     vips = preassigned_ips(bare, 4)
     bare.kubectl("taint", "node", bare.nodes[-1].name, "dedicated=edge:NoSchedule")
-    files = install_metallb(bare, vips)
+    files = install_metallb(bare, vips, speaker_env)
     bare.wait_for(lambda: len(speakers(bare, "metallb/speaker")) == len(bare.nodes), 120, "MetalLB's speakers")
     before = bindings(bare)
     with traffic.ArpProbe(bare.client(), vips) as probe:

@@ -412,19 +412,33 @@ static void test_lzw(void **state)
 	}
 }
 
-static void test_key(void **state)
+static void assert_key(const struct gsp_key *key, const char *hex, bool dormant)
 {
-	struct gsp_key key;
 	struct buf want = {0};
 
-	(void)state;
-	assert_true(gsp_derive_key("abcdefghijklmnopqrstuv", 22, &key));
-	unhex("6162636465666768696a6b6c6d6e6f70717273747576e3b0c44298fc1c149afb", &want);
-	assert_bytes("key", key.bytes, key.len, want.data, want.len);
-	assert_false(gsp_derive_key("", 0, &key));
-	assert_true(gsp_derive_key("0123456789012345678901234567890123456789", 40, &key));
-	assert_memory_equal(key.bytes, "01234567890123456789012345678901", 32);
+	unhex(hex, &want);
+	assert_bytes("key", key->bytes, key->len, want.data, want.len);
+	assert_int_equal(key->dormant, dormant);
 	buf_fini(&want);
+}
+
+static void test_key(void **state)
+{
+	struct gsp_keyring ring = {0};
+
+	(void)state;
+	assert_null(gsp_keyring_add_secret(&ring, "", 0));
+	assert_int_equal(ring.n, 0);
+	assert_null(gsp_keyring_add_secret(&ring, "abcdefghijklmnopqrstuv", 22));
+	assert_null(gsp_keyring_add_secret(&ring, "0123456789012345678901234567890123456789", 40));
+	assert_int_equal(ring.n, 4);
+	assert_key(&ring.keys[0],
+		   "6162636465666768696a6b6c6d6e6f70717273747576e3b0c44298fc1c149afb", false);
+	assert_key(&ring.keys[1],
+		   "f69f9b70d1c9a5442258ca76f8b0a7a45fcb4e31c36141b6357ec591328b0624", true);
+	assert_memory_equal(ring.keys[2].bytes, "01234567890123456789012345678901", 32);
+	assert_key(&ring.keys[3],
+		   "fb526cd4ad0ec978c1a9e78f7c0728711139978424d618eb228be59e21188970", true);
 }
 
 static void test_keyring(void **state)

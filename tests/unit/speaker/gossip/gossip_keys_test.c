@@ -129,16 +129,14 @@ static bool next_output(struct swim *s, enum swim_output_type type, struct swim_
 	return false;
 }
 
-/* A speaker started after the rotation joins a speaker that has only the old key. */
-static void test_join(void **state)
+/* Lets the engine "fresh" join "late", which rejects the first connection's key. */
+static void assert_joins_on_retry(const struct gsp_keyring *both, const struct gsp_keyring *old)
 {
-	struct gsp_keyring both = ring_of(NEW, OLD), old = ring_of(OLD, NULL);
-	struct swim *fresh = engine("fresh", 1, &both), *late = engine("late", 2, &old);
+	struct swim *fresh = engine("fresh", 1, both), *late = engine("late", 2, old);
 	uint8_t addr[4] = {10, 0, 0, 2};
 	struct ip to = ip_from_v4(addr);
 	struct swim_output o;
 
-	(void)state;
 	swim_join(fresh, START, &to, 7946);
 	for (int tries = 0; tries < 2; tries++) {
 		struct buf reply = {0};
@@ -160,12 +158,109 @@ static void test_join(void **state)
 	swim_free(late);
 }
 
+/* A speaker started after the rotation joins a speaker that has only the old key. */
+static void test_join(void **state)
+{
+	struct gsp_keyring both = ring_of(NEW, OLD), old = ring_of(OLD, NULL);
+
+	(void)state;
+	assert_joins_on_retry(&both, &old);
+}
+
+/* Sets the rings that our speaker and MetalLB 0.16.2's derive from the same Secret. */
+static void rings_derive(struct gsp_keyring *ours, struct gsp_keyring *theirs)
+{
+	*ours = *theirs = (struct gsp_keyring){0};
+	assert_null(gsp_keyring_add_secret(ours, OLD, strlen(OLD)));
+	assert_null(gsp_keyring_add(theirs, ours->keys[1].bytes, ours->keys[1].len));
+}
+
+static void test_join_with_dormant_key(void **state)
+{
+	struct gsp_keyring ours, theirs;
+
+	(void)state;
+	rings_derive(&ours, &theirs);
+	assert_joins_on_retry(&ours, &theirs);
+}
+
+/* Returns the number of packets that one ping to a peer with unknown keys takes. */
+static unsigned ping_copies(struct swim *s)
+{
+	struct ip to = ip_from_v4((uint8_t[4]){10, 0, 0, 9});
+	struct swim_output o;
+	unsigned n = 0;
+
+	swim_ping(s, START, "unknown", &to, 7946, false);
+	for (; next_output(s, SWIM_OUT_PACKET, &o); n++)
+		buf_fini(&o.data);
+	return n;
+}
+
+/* A cluster without MetalLB 0.16.2 sends nothing with that version's key. */
+static void test_dormant_key_wakes_on_use(void **state)
+{
+	struct ip own = ip_from_v4((uint8_t[4]){10, 0, 0, 1});
+	struct ip other = ip_from_v4((uint8_t[4]){10, 0, 0, 2});
+	struct gsp_keyring ours, theirs;
+	struct swim_output o;
+
+	(void)state;
+	rings_derive(&ours, &theirs);
+	for (int by_tcp = 0; by_tcp < 2; by_tcp++) {
+		struct swim *s = engine("ours", 1, &ours), *peer = engine("theirs", 2, &theirs);
+		struct buf reply = {0};
+
+		assert_int_equal(ping_copies(s), 1);
+		if (by_tcp) {
+			swim_join(peer, START, &own, 7946);
+			assert_true(next_output(peer, SWIM_OUT_DIAL, &o));
+			swim_stream_accepted(s, START, &(struct gsp_framing){0}, o.data.data,
+					     o.data.len, 1, &reply);
+		} else {
+			swim_ping(peer, START, "nobody", &own, 7946, false);
+			assert_true(next_output(peer, SWIM_OUT_PACKET, &o));
+			swim_recv_packet(s, START, &other, 7946, o.data.data, o.data.len);
+		}
+		assert_int_equal(ping_copies(s), 2);
+		buf_fini(&o.data);
+		buf_fini(&reply);
+		swim_free(s);
+		swim_free(peer);
+	}
+}
+
+/* After the most rotations that the ring holds, a peer can still use the first Secret's keys. */
+static void test_rotation_keeps_dormant_keys(void **state)
+{
+	struct gsp_keyring ring = {0}, first = {0};
+	const struct gsp_key *keys[GSP_KEYS_MAX];
+	struct gsp_peer_keys p = {0};
+
+	(void)state;
+	for (uint8_t i = 0; i < GSP_SECRETS_MAX; i++) {
+		struct gsp_keyring files = {0};
+
+		assert_null(gsp_keyring_add_secret(&files, &i, 1));
+		assert_true(gsp_keyring_rotate(&ring, &files));
+		if (i == 0)
+			first = files;
+	}
+	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), GSP_SECRETS_MAX);
+	gsp_peer_used(&p, GSP_KEYS_MAX - 1);
+	gsp_peer_next_keys(&p, &ring, keys);
+	assert_memory_equal(keys[0]->bytes, first.keys[1].bytes, GSP_KEY_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_peer),
 		cmocka_unit_test(test_renew),
 		cmocka_unit_test(test_join),
+		cmocka_unit_test(test_join_with_dormant_key),
+		cmocka_unit_test(test_dormant_key_wakes_on_use),
+		cmocka_unit_test(test_rotation_keeps_dormant_keys),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
