@@ -11,7 +11,7 @@ import shutil
 import pytest
 import yaml
 
-from tests.helm.chart import CHART, VALUES, both_helms, container, pod, pod_template, render, requires_helm, run, warnings
+from tests.helm.chart import CHART, VALUES, ChartError, both_helms, container, pod, pod_template, render, requires_helm, run, warnings
 from tests.helm.inputs import nest
 
 pytestmark = requires_helm()
@@ -141,6 +141,24 @@ def test_null_selects_the_default(helm):
     expected = render(nest(BASE), helm=helm)
     assert render(nest(nulls | BASE), helm=helm) == expected
     assert render({**nest(BASE), "tls": None, "image": None, "speaker": {"memberlist": None}}, helm=helm) == expected
+
+
+@both_helms
+def test_text_is_no_boolean(helm):
+    """In a template, any text is true, also "false"."""
+    unset = ["networkpolicies.enabled", "frrk8s.enabled", "speaker.frr.enabled", "dataPlane.enabled"]
+    paths = [path for path, value in DEFAULTS.items() if isinstance(value, bool)] + unset
+    with pytest.raises(ChartError) as error:
+        render(nest(dict.fromkeys(paths, "false")), helm=helm)
+    named = {path.replace("/", ".") for path in re.findall(r"- at '/(.*)': got string, want null or boolean$", str(error.value), re.MULTILINE)}
+    assert named == set(paths)
+
+
+def test_a_label_may_be_named_enabled():
+    labels = {"enabled": "true"}
+    found = render(nest({**BASE, "prometheus.prometheusRule.additionalLabels": labels, "prometheus.prometheusRule.annotations": labels}))
+    (rule,) = [obj["metadata"] for (kind, _), obj in found.items() if kind == "PrometheusRule"]
+    assert rule["labels"]["enabled"] == rule["annotations"]["enabled"] == "true"
 
 
 def test_node_checks_are_off_by_default():
