@@ -71,12 +71,24 @@ def test_nemesis(testbed):
     assert not [title for title, result in results.items() if any(result.values())]
 
 
-@pytest.mark.parametrize("seconds", [1, 5])
-def test_pause_with_keep_connections(testbed, seconds):
-    """Open connections survive a pause of the owner, while new connections fail over."""
+def keep_connections(testbed):
+    """Turns keepConnections on, and moves the VIPs to node1.
+
+    Also deletes the conntrack entries of earlier tests' requests. If a connection reuses the source port of such a
+    request, the node that served the request takes the connection's segments for invalid, and never resets it.
+    """
     set_data_plane(testbed.cluster, True, keep_connections=True)
     wait_rules(testbed.cluster)
     testbed.reset()
+    for node in testbed.cluster.nodes:
+        for path in testbed.layer2:
+            node.ns.run(["conntrack", "-D", "-d", path.vip], check=False)  # fails if no entry matches
+
+
+@pytest.mark.parametrize("seconds", [1, 5])
+def test_pause_with_keep_connections(testbed, seconds):
+    """Open connections survive a pause of the owner, while new connections fail over."""
+    keep_connections(testbed)
     paths = [*testbed.layer2, testbed.bfd]
     with connections(paths) as streams, loads(paths) as running:
         wait_stable(running, 0.5, "before the pause")
@@ -94,9 +106,7 @@ def test_pause_with_keep_connections(testbed, seconds):
 
 def test_dead_owner_with_keep_connections(testbed):
     """The clients of a dead owner get a reset after the pause grace: an idle one for its first keepalive probe."""
-    set_data_plane(testbed.cluster, True, keep_connections=True)
-    wait_rules(testbed.cluster)
-    testbed.reset()
+    keep_connections(testbed)
     client, target = testbed.local.client, (testbed.local.vip, 80)
     with client.ns.call(lambda: socket.create_connection(target, 30)) as idle, contextlib.ExitStack() as outage_ends:
         with traffic.Streams(client, [target], 10, timeout=30, interval=0.5) as active:
@@ -113,9 +123,7 @@ def test_dead_owner_with_keep_connections(testbed):
 
 def test_failed_link_with_keep_connections(testbed):
     """The previous owner tracks the connections but cannot reach their clients, so it must not claim them."""
-    set_data_plane(testbed.cluster, True, keep_connections=True)
-    wait_rules(testbed.cluster)
-    testbed.reset()
+    keep_connections(testbed)
     with connections(testbed.layer2) as streams:
         with cases.carrier_loss(testbed, testbed.owner):
             for item in streams.values():
