@@ -28,6 +28,7 @@ from tests.e2e.data_plane.return_gateway import add_network, download, entries, 
 from tests.e2e.data_plane.spread import pod_nodes, remote_buckets
 from tests.e2e.install.metallb_resource import conditions
 from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
+from tests.support import crashes
 from tests.support.bgp.routers import Frr
 
 PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
@@ -358,6 +359,10 @@ def test_undo_without_the_pod_network(lab):
 
     lab.wait(lambda: listeners() == 3, 180, "speakers with the setting")
     wait_installed(lab.cluster)
+    # The outage also fails the liveness probes. If it lasts for three of them, the kubelet stops these containers.
+    for component in "controller", "webhook-server":
+        for pod in lab.cluster.pods(SYSTEM, component=component):
+            crashes.expect(pod["metadata"]["name"], 0)
     with contextlib.ExitStack() as stack:
         for node in lab.cluster.nodes:
             stack.enter_context(cni.rules(node.ns, "prerouting", 'iifname "pod*" drop', "inet", -400))
