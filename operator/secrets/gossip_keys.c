@@ -7,7 +7,7 @@
 
 /*
  * Adds a base64-encoded key, truncated to 44 characters. That is still valid base64 and includes
- * the first 32 bytes of the key, which are all that speakers use.
+ * the first 32 bytes of the key, which are all that our speakers use. MetalLB 0.16.2 uses all.
  */
 static void add(struct gossip_keys *keys, const char *value)
 {

@@ -14,7 +14,7 @@
 
 struct json_object;
 
-/* Base64-encoded secretkey values, truncated to the length that speakers use. */
+/* Base64-encoded secretkey values, truncated to the length that our speakers use. */
 struct gossip_keys {
 	char items[GOSSIP_KEYS_MAX][45];
 	size_t n;
