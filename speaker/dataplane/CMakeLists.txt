@@ -16,9 +16,9 @@ target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE
 # ---- in metallb-helper ----
 
 # The desired nftables rules and the netlink messages that install them. No I/O.
-add_library(dataplane_core STATIC bypass.c conntrack.c flows.c flow_copies.c flow_errors.c
-  flow_rules.c flow_tunnel.c mark.c nft.c buckets.c return.c routes.c ruleset.c sources.c
-  spread.c vips.c)
+add_library(dataplane_core STATIC bypass.c bypass_rules.c conntrack.c flows.c flow_copies.c
+  flow_errors.c flow_rules.c flow_tunnel.c mark.c nft.c buckets.c return.c routes.c ruleset.c
+  sources.c spread.c vips.c)
 target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL
   PkgConfig::MNL m warnings)
 

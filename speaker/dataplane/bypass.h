@@ -21,7 +21,7 @@
 /* The result of the last bypass_build(). Zero-initialize it before the first call. */
 struct bypass {
 	struct arena *arena;
-	struct table ports; /* private */
+	struct table ports; /* of struct bypass_port, by its key */
 	/*
 	 * Maps VIP . protocol . port . dead endpoint IP, as struct set_key, to a usec_t: the time
 	 * until which the endpoint's node may only be paused.
@@ -37,8 +37,5 @@ struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, u
 void bypass_fini(struct bypass *b);
 /* Reports whether a bypassed VIP is in the set `ips`, whose keys are of type struct ip. */
 bool bypass_has_any(const struct bypass *b, const struct table *ips);
-
-/* Returns a ruleset that needs the same kernel features, for the self-test. */
-struct ruleset *bypass_sample(void);
 
 #endif

@@ -43,6 +43,11 @@ void key_add_port(struct set_key *key, uint16_t port)
 	key_add(key, bytes, sizeof(bytes));
 }
 
+int key_cmp(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct set_key));
+}
+
 struct set_key key_of_ip(const struct ip *ip)
 {
 	struct set_key key = {0};

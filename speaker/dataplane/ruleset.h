@@ -20,6 +20,8 @@ struct set_key {
 };
 void key_add(struct set_key *key, const void *field, size_t len);
 void key_add_port(struct set_key *key, uint16_t port); /* host byte order */
+/* Orders two struct set_key, for qsort(). */
+int key_cmp(const void *a, const void *b);
 struct set_key key_of_ip(const struct ip *ip);
 /* Returns the set key that concatenates the IP, protocol and port number. */
 struct set_key key_of_port(const struct ip *ip, const struct service_port *port);

@@ -10,7 +10,7 @@
 
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/bypass.h"
+#include "speaker/dataplane/bypass_rules.h"
 #include "speaker/dataplane/expressions.h"
 #include "speaker/dataplane/mark.h"
 #include "speaker/dataplane/nfnetlink.h"

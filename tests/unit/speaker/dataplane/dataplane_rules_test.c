@@ -4,7 +4,7 @@
  * After a deliberate change, review the new listing that the failing test writes, and copy it
  * there. dataplane_packets_test.c checks what the kernel does with such rules.
  */
-#include "speaker/dataplane/bypass.h"
+#include "speaker/dataplane/bypass_rules.h"
 #include "speaker/dataplane/tables.h"
 #include "speaker/dataplane/tunnel.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
