@@ -262,7 +262,6 @@ static void record_poll(struct dataplane *d, usec_t now)
 		.missing_expressions = s->missing_expressions,
 		.proxy_replaced = s->proxy_replaced,
 		.translates = checks_translates(plan_context(d->o.plan)->checks),
-		.ipvs = s->ipvs,
 	};
 
 	features_set_kernel(&d->features, &status, now);

@@ -196,9 +196,6 @@ void features_set_kernel(struct features *f, const struct kernel_status *status,
 	f->unavailable = status->base ? features_error_text(status->base, FEATURE_VIPS,
 							    status->missing_expressions)
 				      : status->proxy_problem;
-	if (status->ipvs && f->mode != DATAPLANE_FULL)
-		f->unavailable = "kube-proxy runs in IPVS mode, where bypassed connections would "
-				 "evade a firewall's INPUT rules";
 	f->flows_tested = status->flows != -EINPROGRESS;
 	f->flows_unavailable = f->flows_tested && status->flows
 				       ? features_error_text(status->flows, FEATURE_FLOWS,

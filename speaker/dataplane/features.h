@@ -86,7 +86,6 @@ struct kernel_status {
 	uint32_t missing_expressions; /* see expressions.h */
 	bool proxy_replaced;          /* the result of proxy_is_replaced() */
 	bool translates;              /* the result of checks_translates() */
-	bool ipvs;                    /* the result of proxy_is_ipvs() */
 };
 /* Records the result of polling the kernel, and sets `poll_at`. */
 void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now);

@@ -5,7 +5,6 @@
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
-#include "operator/coexist/kube_proxy.h"
 
 #define CAUSES_MAX 3 /* in one message */
 
@@ -115,22 +114,6 @@ bool check_lacks_feature(const struct facts *f, enum dataplane_feature feature)
 	return false;
 }
 
-static void suggest_other_than_bypass(const struct checker *ck, struct buf *fix)
-{
-	_cleanup_(buf_fini) struct buf mode = {0};
-	bool known = kube_proxy_check(ck->f->results[FACT_KUBE_PROXY].value, &mode) !=
-		     KUBE_PROXY_UNKNOWN;
-
-	if (!ck->cluster->settings.mark_pods_not_ready)
-		buf_add_str(fix, FIX_MARK_PODS);
-	if (!known || strcmp(buf_str(&mode), "ipvs") == 0)
-		buf_printf(
-			fix,
-			"%swith kube-proxy in IPVS mode, dataPlane.enabled: true runs the bypass, "
-			"whose traffic skips the nodes' INPUT rules",
-			fix->len > 0 ? "; " : "");
-}
-
 /*
  * Adds one note for all nodes without the default bypass, even if their causes differ. `items` maps
  * nodes to their unavailableFeatures.
@@ -138,7 +121,8 @@ static void suggest_other_than_bypass(const struct checker *ck, struct buf *fix)
 static void report_default_bypass(struct checker *ck, const struct table *items)
 {
 	_cleanup_(table_fini) struct table seen = {0};
-	_cleanup_(buf_fini) struct buf causes = {0}, fix = {0};
+	_cleanup_(buf_fini) struct buf causes = {0};
+	const char *fix = ck->cluster->settings.mark_pods_not_ready ? "" : FIX_MARK_PODS;
 
 	table_for_each (items, e) {
 		json_object *item = find_feature(e->value, DATAPLANE_FEATURE_DEFAULT_BYPASS);
@@ -149,11 +133,10 @@ static void report_default_bypass(struct checker *ck, const struct table *items)
 	}
 	if (table_count(&seen) > CAUSES_MAX)
 		buf_add_str(&causes, "; and other causes");
-	suggest_other_than_bypass(ck, &fix);
 	table_for_each (items, e)
 		if (find_feature(e->value, DATAPLANE_FEATURE_DEFAULT_BYPASS))
-			check_report_on(ck, ABOUT(.node = e->key, .label = e->key), NOTE,
-					buf_str(&fix), "%s on {}: %s",
+			check_report_on(ck, ABOUT(.node = e->key, .label = e->key), NOTE, fix,
+					"%s on {}: %s",
 					dataplane_features[DATAPLANE_FEATURE_DEFAULT_BYPASS].effect,
 					buf_str(&causes));
 }

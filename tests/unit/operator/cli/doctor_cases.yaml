@@ -92,7 +92,7 @@ cases:
     facts: {<<: *unset, daemonsets: {items: [*bypassing, {metadata: {name: calico-node}}]}}
     findings: []
   - id: default-bypass-unavailable
-    facts: &no-bypass
+    facts:
       <<: *unset
       daemonsets: {items: [*bypassing, {metadata: {name: cilium}}]}
       configurationstates:
@@ -102,10 +102,6 @@ cases:
           - {metadata: {name: speaker-n3, labels: {metallb.io/node-name: n3}}, status: *ebpf}
     findings: ["note data-plane: the pods of dead nodes are not bypassed on n1, n2, n3: eBPF; old kernel"]
     fix: "apply metallb-c-mark-pods-not-ready.yaml from the release and set spec.markPodsNotReady in the MetalLB resource (Helm value: markPodsNotReady)"
-  - id: default-bypass-in-ipvs-mode
-    facts: {<<: *no-bypass, kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
-    findings: [note data-plane]
-    fix: "apply metallb-c-mark-pods-not-ready.yaml from the release and set spec.markPodsNotReady in the MetalLB resource (Helm value: markPodsNotReady); with kube-proxy in IPVS mode, dataPlane.enabled: true runs the bypass, whose traffic skips the nodes' INPUT rules"
 
   # admission policies that deny NET_ADMIN
   - id: net-admin-denied

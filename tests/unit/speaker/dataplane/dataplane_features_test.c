@@ -356,7 +356,6 @@ static void test_default_bypass(void **state)
 		struct kernel_status status;
 		const char *problem;
 	} cases[] = {
-		{{.ipvs = true}, "DefaultBypass: kube-proxy runs in IPVS mode"},
 		{{.translates = true}, "DefaultBypass: an eBPF proxy"},
 		{{.proxy_replaced = true}, "DefaultBypass: Cilium's eBPF proxy"},
 		{{.base = -EPERM}, "DefaultBypass: the speaker lacks the capability NET_ADMIN"},

@@ -579,8 +579,6 @@ static void test_default_bypass_stays_off(void **state)
 	static const struct {
 		const char *change, *undo, *problem;
 	} cases[] = {
-		{"ip link add kube-ipvs0 type bridge", "ip link delete kube-ipvs0",
-		 "DefaultBypass: kube-proxy runs in IPVS mode"},
 		{"ip link add bpfin.cali type bridge", "ip link delete bpfin.cali",
 		 "DefaultBypass: Calico's eBPF"},
 		{"nft delete table ip kube-proxy", KUBE_PROXY,
