@@ -73,7 +73,8 @@ spec:
                 additionalProperties:
                   type: string
               controllerTolerations:
-                description: Tolerations of the controller pods.
+                description: >-
+                  Tolerations of the controller pods, in addition to those for control plane nodes.
                 type: array
                 items:
                   description: A toleration.

@@ -15,6 +15,7 @@
 	"/metadata/annotations/metallb.io~1original-values" /* RENDER_ORIGINAL_VALUES */
 
 #define NODE_SELECTOR "nodeSelector"
+#define TOLERATIONS   "tolerations"
 
 static const struct field {
 	const char *name;
@@ -26,7 +27,7 @@ static const struct field {
 	{"priorityClassName", offsetof(struct metallb, controller.priority_class_name), false},
 	{"resources", offsetof(struct metallb, controller.resources), true},
 	{"runtimeClassName", offsetof(struct metallb, controller.runtime_class_name), false},
-	{"tolerations", offsetof(struct metallb, controller_tolerations), false},
+	{TOLERATIONS, offsetof(struct metallb, controller_tolerations), false},
 };
 
 /* Returns the pod spec or container that holds the field, or NULL if the container is missing. */
@@ -82,10 +83,18 @@ static bool extends_selector(const struct metallb *m, struct json_object *live)
 	return false;
 }
 
+/* An empty list is no override, for the same reason as an identical selector. */
+static bool adds_tolerations(const struct metallb *m)
+{
+	return *m->controller_tolerations && strcmp(m->controller_tolerations, "[]") != 0;
+}
+
 static bool is_overridden(const struct metallb *m, const struct field *f, struct json_object *live)
 {
 	if (m && strcmp(f->name, NODE_SELECTOR) == 0)
 		return extends_selector(m, live);
+	if (m && strcmp(f->name, TOLERATIONS) == 0)
+		return adds_tolerations(m);
 	return m && **(const char *const *)((const char *)m + f->offset);
 }
 
@@ -140,7 +149,8 @@ static void add_container(struct json_object *spec, const struct metallb *m,
 
 /*
  * Adds the pod settings of the MetalLB resource to the template. Server-side apply replaces a node
- * selector as a whole, so the applied selector must repeat the original entries.
+ * selector as a whole, so the applied selector must repeat the original entries. Likewise, the
+ * applied tolerations repeat the manifest's.
  */
 static void add_overrides(struct json_object *template, const struct metallb *m,
 			  const struct render_deployment *d, struct json_object *live)
@@ -155,6 +165,12 @@ static void add_overrides(struct json_object *template, const struct metallb *m,
 		json_set(render_at(template, "spec"), "{%s?:%p}", NODE_SELECTOR, copy);
 		selector = &m->controller_node_selector;
 	}
+	if (adds_tolerations(m))
+		json_set(render_at(template, "spec"),
+			 "{%s:[{'key':%s, 'operator':'Exists', 'effect':'NoSchedule'},"
+			 "     {'key':%s, 'operator':'Exists', 'effect':'NoSchedule'}]}",
+			 TOLERATIONS, "node-role.kubernetes.io/master",
+			 "node-role.kubernetes.io/control-plane");
 	render_pods(template, d->container, &m->controller, selector, m->controller_tolerations);
 }
 

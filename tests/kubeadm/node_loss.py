@@ -132,21 +132,34 @@ def wait_healthy(admin):
     admin.wait(lambda: not any(map(bypasses, cluster.nodes)), "no bypass rules")
 
 
-def leader_node(cluster):
-    """Returns the node of the operator's leader, or None unless both replicas are ready."""
+def leader_pod(cluster):
+    """Returns the pod of the operator's leader, or None unless both replicas are ready."""
     holder = cluster.get("Lease", "metallb-controller", SYSTEM)["spec"].get("holderIdentity", "")
     pods = cluster.pods(SYSTEM, component="controller")
     leaders = [pod for pod in pods if holder.startswith(pod["metadata"]["name"])]
-    return cluster.node(leaders[0]["spec"]["nodeName"]) if leaders and all(map(ready, pods)) else None
+    return leaders[0] if leaders and all(map(ready, pods)) else None
+
+
+def leading_worker(admin):
+    """Returns the node of the operator's leader. A leader on the control plane node first hands over to the other replica."""
+    cluster = admin.cluster
+    leader = admin.wait(lambda: leader_pod(cluster), "the operator")
+    if leader["spec"]["nodeName"] == cluster.nodes[0].name:
+        cluster.kubectl("-n", SYSTEM, "delete", "pod", leader["metadata"]["name"])
+        leader = admin.wait(lambda: leader_pod(cluster), "another leader")
+    assert leader["spec"]["nodeName"] != cluster.nodes[0].name
+    return cluster.node(leader["spec"]["nodeName"])
 
 
 def find_node(admin, role):
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes
-    leader = admin.wait(lambda: leader_node(cluster), "the operator")
+    admin.wait(lambda: leader_pod(cluster), "the operator")
+    if role == "operator leader":
+        return leading_worker(admin)
     owner = cluster.node_of_mac(cluster.client().neighbor(L2_VIP))
     other = next(node for node in workers if node is not owner)
-    return {"VIP owner": owner, "other worker": other, "control plane": control_plane, "operator leader": leader}[role]
+    return {"VIP owner": owner, "other worker": other, "control plane": control_plane}[role]
 
 
 def wait_for_bfd(admin, router):

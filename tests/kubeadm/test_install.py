@@ -216,11 +216,13 @@ def test_readme(admin, plain_router):
 
     build, apply, wait = commands("Upgrade")
     subprocess.run(build, shell=True, cwd=admin.clone, check=True)
-    with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as requests:
+    with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as requests, contextlib.ExitStack() as stack:
+        # On a cordoned node, only a speaker needs the new image.
+        control_plane, *workers = admin.cluster.nodes
+        admin.cluster.kubectl("cordon", control_plane.name)
+        stack.callback(admin.cluster.kubectl, "uncordon", control_plane.name)
         admin.run(apply)
         assert_stalled("controller")
-        # The operator does not run on the control plane node, so only a speaker needs the image there.
-        control_plane, *workers = admin.cluster.nodes
         import_image(workers)
         assert_stalled("speaker")
         import_image([control_plane])
@@ -568,7 +570,7 @@ def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
 @pytest.mark.full
 def test_control_plane_node_alone_and_power_cycle(admin, request):
     """Without its NoSchedule taint and its exclude-from-external-load-balancers label, the control plane node runs the
-    operator and serves the VIP by itself.
+    workload and serves the VIP by itself.
     """
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes

@@ -56,6 +56,16 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- toYaml $selector }}
 {{- end }}
 
+{{- /* Up to Kubernetes 1.23, kubeadm sets only the first taint. */ -}}
+{{- define "metallb.controlPlaneTolerations" -}}
+- key: node-role.kubernetes.io/master
+  operator: Exists
+  effect: NoSchedule
+- key: node-role.kubernetes.io/control-plane
+  operator: Exists
+  effect: NoSchedule
+{{- end }}
+
 {{- /* The pod-level fields of both Deployments. */ -}}
 {{- define "metallb.deploymentPod" -}}
 priorityClassName: {{ .values.priorityClassName | default "system-cluster-critical" | quote }}
@@ -67,9 +77,11 @@ imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 terminationGracePeriodSeconds: 15
 nodeSelector: {{- include "metallb.nodeSelector" . | nindent 2 }}
-{{- with .values.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
-{{- end }}
+tolerations:
+  {{- include "metallb.controlPlaneTolerations" . | nindent 2 }}
+  {{- with .values.tolerations }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 affinity:
   {{- with .values.affinity }}
   {{- toYaml . | nindent 2 }}

@@ -50,12 +50,7 @@ affinity: {{- toYaml . | nindent 2 }}
 {{- if or $s.tolerateMaster $s.tolerations }}
 tolerations:
   {{- if $s.tolerateMaster }}
-  - key: node-role.kubernetes.io/master
-    operator: Exists
-    effect: NoSchedule
-  - key: node-role.kubernetes.io/control-plane
-    operator: Exists
-    effect: NoSchedule
+  {{- include "metallb.controlPlaneTolerations" . | nindent 2 }}
   {{- end }}
   {{- with $s.tolerations }}
   {{- toYaml . | nindent 2 }}

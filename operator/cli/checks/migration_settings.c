@@ -112,9 +112,8 @@ static void check_tolerations(const struct source *s)
 	json_for_each (kube_json_get(s->pod, "tolerations"), t) {
 		const char *key = kube_json_str(t, "key");
 
-		if (contains(all, t) ||
-		    (s->is_speaker && words_contain(CONTROL_PLANE " " MASTER, key) &&
-		     json_is(t, "effect", "NoSchedule")))
+		if (contains(all, t) || (words_contain(CONTROL_PLANE " " MASTER, key) &&
+					 json_is(t, "effect", "NoSchedule")))
 			continue;
 		json_append(all, "%p", json_object_get(t));
 		buf_printf(&lost, "%s%s", lost.len ? ", " : "the toleration of ",

@@ -108,7 +108,7 @@ def test_overrides_are_applied_and_removed(installed):
     assert spec["containers"][0]["resources"]["limits"]["memory"]
     operator = installed.wait_for(lambda: changed_operator(installed, before[1]), 10, "the operator's overrides")
     assert installed.get("Deployment", "controller", SYSTEM)["spec"]["template"]["metadata"]["annotations"]["test"] == "controller"
-    assert operator["tolerations"] == [{"key": "test", "operator": "Exists"}]
+    assert operator["tolerations"] == [*before[1]["tolerations"], {"key": "test", "operator": "Exists"}]
     assert operator["containers"][0]["resources"]["limits"]["memory"]
     assert operator["containers"][0]["image"] == before[1]["containers"][0]["image"]
     # No rollout loop: an applied change is not written again.

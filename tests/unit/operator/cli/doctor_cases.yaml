@@ -771,6 +771,18 @@ cases:
                       resources: {}
                       env: [{name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
     findings: []
+  - id: migration-of-a-controller-on-the-control-plane
+    facts:
+      daemonsets: {items: []}
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec:
+              template:
+                spec:
+                  tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
+                  containers: [{image: "metallb/controller:v0.14.2"}]
+    findings: []
   - id: migration-would-lose-settings
     facts:
       deployments:

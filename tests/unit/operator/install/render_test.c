@@ -560,7 +560,13 @@ static void test_controller(void **state)
 		{"{'controllerNodeSelector':{'a':'b'}}", "", "spec.template.spec",
 		 "{'nodeSelector':{'a':'b'}}"},
 		{"{'controllerTolerations':[{'operator':'Exists'}]}", "",
-		 "spec.template.spec.tolerations", "[{'operator':'Exists'}]"},
+		 "spec.template.spec.tolerations",
+		 "[{'key':'node-role.kubernetes.io/master',"
+		 "'operator':'Exists','effect':'NoSchedule'},"
+		 "{'key':'node-role.kubernetes.io/control-plane',"
+		 "'operator':'Exists','effect':'NoSchedule'},"
+		 "{'operator':'Exists'}]"},
+		{"{'controllerTolerations':[]}", "", NULL, NULL},
 		{"{'controllerConfig':{'resources':{'limits':{'cpu':'1'}}}}", "",
 		 "spec.template.spec.containers",
 		 "[{'name':'controller','resources':{'limits':{'cpu':'1'}}}]"},
