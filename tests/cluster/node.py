@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster node: its namespace, LAN port, agent and fault injection."""
 
+import contextlib
 import dataclasses
 import http.client
 import json
@@ -137,9 +138,28 @@ class Node:
         self.cluster.lan.port_set(self.port, False)
         self.kill_containers()
 
+    @contextlib.contextmanager
+    def shutting_down(self):
+        """Simulates a shutdown by systemd: the kubelet stops, and each container gets SIGTERM. The kernel keeps its
+        rules and replies during the block, after which the node is off.
+        """
+        running = [container for container in self.containers() if container["pid"]]
+        self.agent.signal(signal.SIGSTOP)
+        self.proxy.kill()
+        for container in running:
+            self.cluster.signal_container(container, signal.SIGTERM)
+        try:
+            yield
+        finally:
+            self.cluster.lan.port_set(self.port, False)
+            self._kill_all(running)
+
     def kill_containers(self):
         """Kills all processes, and removes the proxy rules and pod links, as k3s-killall.sh does. The kernel keeps replying."""
-        for container in self.containers():
+        self._kill_all(self.containers())
+
+    def _kill_all(self, containers):
+        for container in containers:
             crashes.expect(container["pid"], crashes.KILLED)
             self._signal(container["pid"], signal.SIGKILL)
         for process in self._processes:

@@ -5,6 +5,7 @@ Both systems get the same objects at the same pace. Memory is the RSS in MiB, su
 """
 
 import collections
+import contextlib
 import itertools
 import socket
 import statistics
@@ -28,12 +29,9 @@ GOSSIP_PORTS = {7946, 7947}
 ETH_P_IP, ETH_P_HEARTBEAT = 0x0800, 0x88B5
 
 
-def power(system, size):
-    """What a client sees when the VIP's owner loses power, with policy Cluster and a pod on each node.
-
-    The client sends ten requests per second with a timeout of 5 s. It continues after Kubernetes has marked the node's pod not ready, for long
-    enough to include the removal of the bypass. It never reuses a source port, which conntrack could still translate to the dead pod.
-    """
+@contextlib.contextmanager
+def _web_on_each_node(system, size):
+    """Yields the Site, the VIP and its owner, for a layer 2 Service with policy Cluster and a pod on each of three nodes."""
     with site(system, 3) as lab:
         lab.install()
         lab.configure_layer2()
@@ -42,18 +40,78 @@ def power(system, size):
         (vip,) = lab.wait_addresses("web")
         lab.wait_forwarded(vip)
         time.sleep(size.settle_s / 3)
-        owner = lab.wait_single_owner(vip)
-        with traffic.Load(lab.cluster.client(), [(vip, 80)], 10, 5, source_ports=itertools.count(10000)) as load:
-            lab.wait(lambda: len({request.backend for request in load.requests if request.ok}) == 3, 30, "a response from each pod")
-            assert not load.failed(), "requests failed before the power loss"
-            before = len(load.requests)  # A request that is still open counts as one after the power loss.
+        yield lab, vip, lab.wait_single_owner(vip)
+
+
+def _requests(lab, vip):
+    """Ten requests per second with a timeout of 5 s. The client never reuses a source port, which conntrack could still translate to a dead pod."""
+    return traffic.Load(lab.cluster.client(), [(vip, 80)], 10, 5, source_ports=itertools.count(10000))
+
+
+def _connections(lab, vip):
+    """Twenty connections of a second client. Each sends five lines per second, and waits up to 20 s for each echo."""
+    return traffic.Streams(lab.cluster.client("connections"), [(vip, 80)], 20, timeout=20, interval=0.2)
+
+
+def _wait_for_each_pod(lab, load):
+    """Waits until all three pods have responded to requests that are sent from now on."""
+    since = time.monotonic()
+    lab.wait(lambda: len({request.backend for request in load.requests if request.ok and request.at > since}) == 3, 60, "a response from each pod")
+
+
+def power(system, size):
+    """What clients see when the VIP's owner loses power.
+
+    The requests continue after Kubernetes has marked the node's pod not ready, for long enough to include the removal of the bypass.
+    An open connection hangs if the new owner sends its segments to the dead pod. The time until the reset covers only the other connections.
+    """
+    with _web_on_each_node(system, size) as (lab, vip, owner):
+        with _connections(lab, vip) as streams, _requests(lab, vip) as load:
+            _wait_for_each_pod(lab, load)
+            assert not load.failed() and not streams.broken, "traffic failed before the power loss"
+            before, lost = len(load.requests), time.monotonic()  # A request that is still open counts as one after the power loss.
             owner.kill()
             lab.cluster.wait_for(lambda: sum(map(pod_ready, lab.cluster.pods(lab.namespace, app="web"))) == 2, 120, "an unready pod", interval=1)
             time.sleep(size.settle_s * 2 / 3)
         requests = load.requests[before:]
         assert max(requests, key=lambda request: request.at).ok, "the Service did not recover"
+        resets = [at - lost for at, reason in streams.broken.values() if not reason.startswith("no reply")]
+        assert resets, "no connection was reset"
         return {"power_failed": sum(not request.ok for request in requests), "power_total": len(requests),
-                "power_slow": sum(request.ok and request.seconds >= 1 for request in requests)}
+                "power_slow": sum(request.ok and request.seconds >= 1 for request in requests),
+                "power_reset": max(resets), "power_hung": len(streams.broken) - len(resets)}
+
+
+def reboot(system, size):
+    """What a client sees when the VIP's owner reboots without a drain. The node is back before Kubernetes would mark it not ready."""
+    with _web_on_each_node(system, size) as (lab, vip, owner):
+        with _requests(lab, vip) as load:
+            _wait_for_each_pod(lab, load)
+            assert not load.failed(), "requests failed before the reboot"
+            before, end = len(load.requests), time.monotonic() + size.settle_s * 4 / 3
+            with owner.shutting_down():
+                time.sleep(size.settle_s / 3)
+            time.sleep(size.settle_s / 3)
+            owner.start()
+            _wait_for_each_pod(lab, load)
+            time.sleep(max(size.settle_s / 6, end - time.monotonic()))
+        requests = load.requests[before:]
+        assert max(requests, key=lambda request: request.at).ok, "the Service did not recover"
+        return {"reboot_failed": sum(not request.ok for request in requests), "reboot_total": len(requests),
+                "reboot_slow": sum(request.ok and request.seconds >= 1 for request in requests)}
+
+
+def pause(system, size):
+    """The connections that break when the VIP's owner pauses for 2 s, like a virtual machine: no process runs and no frame passes."""
+    with _web_on_each_node(system, size) as (lab, vip, owner):
+        with _connections(lab, vip) as streams:
+            owner.freeze()
+            owner.isolate()
+            time.sleep(2)
+            owner.rejoin()
+            owner.thaw()
+            time.sleep(size.settle_s / 3)  # The VIP could still move, or move back.
+        return {"pause_broken": len(streams.broken)}
 
 
 def failover(system, size):
@@ -223,4 +281,4 @@ def rollout(system, size):
     return results
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (power, failover, allocation, burst, crowd, idle, rollout)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (power, reboot, pause, failover, allocation, burst, crowd, idle, rollout)}

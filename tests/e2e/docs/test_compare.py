@@ -14,7 +14,8 @@ from tests.cluster.images import PROJECT
 from tests.support.upstream import Upstream
 
 SMALL = Size(services=20, pace=20, other_services=20, settle_s=3, idle_s=5)
-MAY_BE_ZERO = {key for key, row in report.ROWS.items() if row.scenario == "rollout"} | {"power_failed", "power_slow"}
+MAY_BE_ZERO = {key for key, row in report.ROWS.items() if row.scenario in ("rollout", "pause")} | {
+    "power_failed", "power_slow", "power_hung", "reboot_failed", "reboot_slow"}
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
