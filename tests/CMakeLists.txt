@@ -45,7 +45,7 @@ function(fuzz_target name)
 endfunction()
 add_subdirectory(fuzz)
 
-foreach(dir kube conformance bench support/gossip support/bgp support/bfd support/clock
+foreach(dir kube kernel conformance bench support/gossip support/bgp support/bfd support/clock
     support/flows support/sandbox)
   add_subdirectory(${dir})
 endforeach()

@@ -9,27 +9,171 @@
  *	postrouting		masquerades if kube-proxy did not
  *
  * Services add only map elements. A chain or map per Service is several times slower to install.
+ *
+ * IPVS takes packets after a firewall's INPUT rules, which DNAT would evade. In IPVS mode, only the
+ * retry of a packet that IPVS has sent to a dead endpoint therefore reaches `dispatch`:
+ *
+ *	scheduled		records such a packet as an attempt, and drops it if it is TCP
+ *	replied			forgets a UDP attempt if the endpoint replies after all
+ *	*-zone			give a UDP retry a conntrack entry of its own
  */
 #include "speaker/dataplane/bypass_rules.h"
 
 #include <stdio.h>
 
+#include <linux/netfilter/nf_conntrack_common.h>
+
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/sources.h"
 
-#define BEFORE_DNAT (-110)
-#define AFTER_SNAT  110
-#define REG         NFT_REG32_00
-#define NAME_SIZE   32
+#define BEFORE_CONNTRACK (-210)
+#define BEFORE_DNAT      (-110)
+#define AFTER_SNAT       110
+#define REG              NFT_REG32_00
+#define NAME_SIZE        32
 
 /* kube-proxy's default mark: it masquerades such packets and accepts them in the FORWARD chain. */
 #define MASQUERADE_MARK 0x4000u
 
-#define SET_VIPS "vips"
+#define SET_VIPS  "vips"
+#define SET_STALE "stale" /* the keys of `stale` in struct bypass */
 
-static void add_hook(struct nft *n, const char *chain, uint32_t hook)
+/*
+ * The sets of attempts. A key is VIP . protocol . port . client IP . ID, where the ID is the
+ * client's UDP port or initial TCP sequence number. If a set is full, IPVS keeps the connection.
+ */
+#define SET_ATTEMPTS   "attempts"
+#define SET_RECENT     "recent" /* UDP attempts whose next datagram is no retry yet */
+#define SET_REDIRECTED "redirected"
+
+#define ATTEMPTS_MAX 262144
+#define ATTEMPT_MS   30000 /* as long as conntrack keeps a UDP entry without replies */
+#define RECENT_MS    500
+#define RETRY_ZONE   0x1717 /* arbitrary */
+
+/* ---- IPVS ---- */
+
+static const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_UDP};
+
+/* Extends the port key in the registers to the attempt of a client's packet. */
+static void load_client(struct nft *n, const struct nft_family *f, uint8_t protocol)
+{
+	uint32_t client = REG + PORT_KEY_LEN(f) / 4;
+	bool tcp = protocol == IPPROTO_TCP;
+
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->source, f->len, client);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, tcp ? 4 : 0, tcp ? 4 : 2, client + f->len / 4);
+}
+
+/* Matches if the IP at `offset` is a dead endpoint of the connection's port. Loads the port key. */
+static void match_stale(struct nft *n, const struct nft_family *f, uint32_t offset)
+{
+	nft_ct_original_destination(n, REG);
+	nft_meta(n, NFT_META_L4PROTO, REG + f->len / 4);
+	nft_ct_original_port(n, REG + f->len / 4 + 1);
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, offset, f->len, REG + PORT_KEY_LEN(f) / 4);
+	nft_lookup(n, SET_STALE, true, REG, 0);
+}
+
+/*
+ * NAT applies only to a packet without a conntrack entry. Dropping a SYN keeps it from getting one.
+ * A datagram may never be repeated and the endpoint may work, so UDP uses a second zone instead.
+ */
+static void add_scheduled(struct nft *n, const struct nft_family *f, uint8_t protocol)
+{
+	static const uint32_t confirmed = IPS_CONFIRMED, zero = 0;
+
+	nft_rule_begin(n, "scheduled");
+	nft_match_protocol(n, true, protocol);
+	nft_ct(n, NFT_CT_STATUS, REG);
+	nft_bitwise(n, REG, &confirmed, &zero, sizeof(zero));
+	nft_cmp(n, true, REG, &zero, sizeof(zero));
+	ruleset_match_lease(n, true);
+	match_stale(n, f, f->destination);
+	load_client(n, f, protocol);
+	nft_lookup(n, SET_ATTEMPTS, false, REG, 0);
+	if (protocol == IPPROTO_UDP)
+		nft_dynset(n, SET_RECENT, NFT_DYNSET_OP_UPDATE, REG, 0, RECENT_MS);
+	nft_dynset(n, SET_ATTEMPTS, NFT_DYNSET_OP_UPDATE, REG, 0, ATTEMPT_MS);
+	nft_rule_end_with(n, protocol == IPPROTO_TCP ? NF_DROP : NF_ACCEPT, NULL);
+}
+
+static void add_attempts(struct nft *n, const struct nft_family *f)
+{
+	static const char *const sets[] = {SET_ATTEMPTS, SET_RECENT, SET_REDIRECTED};
+	uint32_t type = TYPE_CONCAT(PORT_KEY_TYPE(f), f->type), len = PORT_KEY_LEN(f) + f->len;
+
+	nft_add_set(n, &(struct nft_set){SET_STALE, 0, type, len});
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		nft_add_set(n, &(struct nft_set){sets[i], NFT_SET_EVAL | NFT_SET_TIMEOUT,
+						 TYPE_CONCAT(type, TYPE_MARK), len + 4,
+						 .size = ATTEMPTS_MAX});
+	nft_add_base_chain(n, "scheduled", "filter", NF_INET_POST_ROUTING, 0);
+	for (size_t i = 0; i < ARRAY_SIZE(protocols); i++)
+		add_scheduled(n, f, protocols[i]);
+
+	nft_add_base_chain(n, "replied", "filter", NF_INET_PRE_ROUTING, BEFORE_DNAT);
+	nft_rule_begin(n, "replied");
+	nft_match_protocol(n, true, IPPROTO_UDP);
+	match_stale(n, f, f->source);
+	nft_ct_original_source(n, REG + PORT_KEY_LEN(f) / 4, REG + len / 4);
+	nft_dynset(n, SET_ATTEMPTS, NFT_DYNSET_OP_DELETE, REG, 0, 0);
+	nft_rule_end(n);
+}
+
+/* Opens a rule that matches a retry, and loads its attempt. */
+static void retry_rule_begin(struct nft *n, const struct nft_family *f, const char *chain,
+			     uint8_t protocol)
+{
+	nft_rule_begin(n, chain);
+	nft_match_protocol(n, true, protocol);
+	ruleset_match_lease(n, true);
+	key_load_port(n, f);
+	load_client(n, f, protocol);
+	nft_lookup(n, SET_ATTEMPTS, true, REG, 0);
+	nft_lookup(n, SET_RECENT, false, REG, 0);
+}
+
+static void add_retries(struct nft *n, const struct nft_family *f, const char *chain, uint32_t hook)
+{
+	char zone_chain[NAME_SIZE];
+
+	/* NAT sees a second retry only if a firewall has dropped the first. IPVS gets that one. */
+	for (size_t i = 0; i < ARRAY_SIZE(protocols); i++) {
+		retry_rule_begin(n, f, chain, protocols[i]);
+		nft_lookup(n, SET_REDIRECTED, false, REG, 0);
+		nft_dynset(n, SET_REDIRECTED, NFT_DYNSET_OP_UPDATE, REG, 0, ATTEMPT_MS);
+		nft_rule_end_with(n, NFT_GOTO, "dispatch");
+	}
+	snprintf(zone_chain, sizeof(zone_chain), "%s-zone", chain);
+	nft_add_base_chain(n, zone_chain, "filter", hook, BEFORE_CONNTRACK);
+	retry_rule_begin(n, f, zone_chain, IPPROTO_UDP);
+	nft_dynset(n, SET_ATTEMPTS, NFT_DYNSET_OP_UPDATE, REG, 0, ATTEMPT_MS);
+	nft_ct_set_original_zone(n, RETRY_ZONE);
+	nft_rule_end(n);
+}
+
+static void add_stale(struct ruleset *rules, const struct nft_family *f, const struct table *stale)
+{
+	table_for_each (stale, e) {
+		struct set_key key = {0};
+
+		key_add(&key, e->key, e->key_len);
+		if (key.len == PORT_KEY_LEN(f) + f->len)
+			ruleset_add_member(rules, SET_STALE, &key);
+	}
+}
+
+/* ---- all modes ---- */
+
+static void add_hook(struct nft *n, const struct nft_family *f, const char *chain, uint32_t hook,
+		     bool ipvs)
 {
 	nft_add_base_chain(n, chain, "nat", hook, BEFORE_DNAT);
+	if (ipvs) {
+		add_retries(n, f, chain, hook);
+		return;
+	}
 	nft_rule_begin(n, chain);
 	ruleset_match_lease(n, true);
 	nft_rule_end_with(n, NFT_GOTO, "dispatch");
@@ -181,7 +325,7 @@ static void add_dispatch(struct nft *n, const struct nft_family *f, const struct
 
 /* Adds the bypass table of one IP family. `ports` must be sorted by the number of targets. */
 static void add_family(struct ruleset *rules, const struct nft_family *f,
-		       const struct bypass_port *ports, size_t count)
+		       const struct bypass_port *ports, size_t count, bool ipvs)
 {
 	struct nft *n = ruleset_add_family(rules, f->nfproto);
 
@@ -197,8 +341,10 @@ static void add_family(struct ruleset *rules, const struct nft_family *f,
 		ruleset_add_member(rules, SET_VIPS, &vip);
 	}
 	add_dispatch(n, f, ports, count);
-	add_hook(n, "prerouting", NF_INET_PRE_ROUTING);
-	add_hook(n, "output", NF_INET_LOCAL_OUT);
+	if (ipvs)
+		add_attempts(n, f);
+	add_hook(n, f, "prerouting", NF_INET_PRE_ROUTING, ipvs);
+	add_hook(n, f, "output", NF_INET_LOCAL_OUT, ipvs);
 	add_masquerade(n);
 }
 
@@ -216,7 +362,6 @@ struct ruleset *bypass_rules_build(const struct bypass *b, bool ipvs)
 	struct bypass_port *ports = arena_calloc(b->arena, b->n_bypassed, sizeof(*ports));
 	struct ruleset *rules = ruleset_new(&bypass_table);
 
-	(void)ipvs;
 	for (const struct nft_family *f = nft_families; f < nft_families + NFT_FAMILIES; f++) {
 		size_t count = 0;
 
@@ -226,12 +371,14 @@ struct ruleset *bypass_rules_build(const struct bypass *b, bool ipvs)
 		if (count == 0)
 			continue;
 		qsort(ports, count, sizeof(*ports), port_cmp);
-		add_family(rules, f, ports, count);
+		add_family(rules, f, ports, count, ipvs);
+		if (ipvs)
+			add_stale(rules, f, &b->stale);
 	}
 	return ruleset_finish(rules);
 }
 
-struct ruleset *bypass_sample(void)
+struct ruleset *bypass_sample(bool ipvs)
 {
 	static const struct service service;
 	static const struct dataplane_vip vip = {.ip = {IP_V4, {192, 0, 2, 1}},
@@ -242,6 +389,6 @@ struct ruleset *bypass_sample(void)
 	struct ruleset *rules = ruleset_new(&bypass_table);
 
 	key_add_port(&target, 9);
-	add_family(rules, &nft_families[0], &port, 1);
+	add_family(rules, &nft_families[0], &port, 1, ipvs);
 	return ruleset_finish(rules);
 }

@@ -19,6 +19,6 @@ struct bypass_port {
 struct ruleset *bypass_rules_build(const struct bypass *b, bool ipvs);
 
 /* Returns a ruleset that needs the same kernel features, for the self-test. */
-struct ruleset *bypass_sample(void);
+struct ruleset *bypass_sample(bool ipvs);
 
 #endif

@@ -5,12 +5,14 @@
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 
+#include "speaker/dataplane/proxy.h"
 #include "speaker/net/netlink_request.h"
 
 #define DUMPS_MAX 5
 
 struct dump {
 	struct table *addresses;
+	unsigned ipvs; /* see proxy_ipvs_ifindex() */
 	bool incomplete;
 };
 
@@ -23,7 +25,7 @@ static int on_address(const struct nlmsghdr *head, void *user)
 
 	if (!netlink_parse(&data, &(size_t){head->nlmsg_len}, &event, &reason) || event.interrupted)
 		dump->incomplete = true;
-	else if (event.type == NL_ADDR_NEW)
+	else if (event.type == NL_ADDR_NEW && event.ifindex != dump->ipvs)
 		table_set_n(dump->addresses, &event.ip, sizeof(event.ip), dump->addresses);
 	return MNL_CB_OK;
 }
@@ -37,7 +39,7 @@ int host_addresses_read(struct table *out)
 
 	/* A pod that starts or stops during a dump can make it skip entries (netlink(7)). */
 	for (int i = 0; i < DUMPS_MAX; i++) {
-		struct dump dump = {out};
+		struct dump dump = {out, proxy_ipvs_ifindex()};
 		int r = netlink_request(&request.head, on_address, &dump);
 
 		if (r != -EINTR && (r < 0 || !dump.incomplete))

@@ -10,7 +10,8 @@
 
 /*
  * Adds the IP addresses of all interfaces, up or down and in any VRF, to the set `out`, whose keys
- * are of type struct ip. Returns 0, or -errno if the list may be incomplete.
+ * are of type struct ip. Skips the interface to which kube-proxy adds every VIP in IPVS mode.
+ * Returns 0, or -errno if the list may be incomplete.
  */
 int host_addresses_read(struct table *out);
 

@@ -322,6 +322,12 @@ void nft_ct_original_port(struct nft *n, uint32_t reg)
 	ct_original(n, NFT_CT_PROTO_DST, reg);
 }
 
+void nft_ct_original_source(struct nft *n, uint32_t address, uint32_t port)
+{
+	ct_original(n, n->family == NFPROTO_IPV4 ? NFT_CT_SRC_IP : NFT_CT_SRC_IP6, address);
+	ct_original(n, NFT_CT_PROTO_SRC, port);
+}
+
 void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg)
 {
 	struct nftnl_expr *e = expression(n, "fib");
@@ -477,6 +483,16 @@ void nft_ct_set(struct nft *n, enum nft_ct_keys key, uint32_t reg)
 
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_SREG, reg);
+}
+
+void nft_ct_set_original_zone(struct nft *n, uint16_t zone)
+{
+	nft_value(n, NFT_REG32_00, &zone, sizeof(zone));
+	struct nftnl_expr *e = expression(n, "ct");
+
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, NFT_CT_ZONE);
+	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, IP_CT_DIR_ORIGINAL);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_SREG, NFT_REG32_00);
 }
 
 void nft_dynset(struct nft *n, const char *set, enum nft_dynset_ops op, uint32_t key, uint32_t data,

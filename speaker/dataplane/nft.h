@@ -112,6 +112,8 @@ void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg);
 /* These two load the destination IP and the destination port before DNAT into register `reg`. */
 void nft_ct_original_destination(struct nft *n, uint32_t reg);
 void nft_ct_original_port(struct nft *n, uint32_t reg);
+/* Loads the source IP and port before SNAT into the registers `address` and `port`. */
+void nft_ct_original_source(struct nft *n, uint32_t address, uint32_t port);
 /* Looks up the route for the packet fields in `flags` (NFTA_FIB_F_*) into register `reg`. */
 void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg);
 /* Loads a constant into register `reg`. */
@@ -150,6 +152,8 @@ void nft_destination_set(struct nft *n, uint32_t reg);
 void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark);
 /* Sets the conntrack data `key` from register `reg`. */
 void nft_ct_set(struct nft *n, enum nft_ct_keys key, uint32_t reg);
+/* Makes conntrack use `zone` for this packet, but not for replies. Overwrites NFT_REG32_00. */
+void nft_ct_set_original_zone(struct nft *n, uint16_t zone);
 /*
  * Adds, updates or deletes the set element in register `key`. NFT_DYNSET_OP_UPDATE restarts the
  * timeout of an existing element; NFT_DYNSET_OP_ADD does not.

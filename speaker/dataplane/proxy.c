@@ -52,9 +52,14 @@ const char *proxy_check(struct nfnetlink *netlink)
 	return NULL;
 }
 
+unsigned proxy_ipvs_ifindex(void)
+{
+	return ifindex_find("kube-ipvs0");
+}
+
 bool proxy_is_ipvs(void)
 {
-	return ifindex_find("kube-ipvs0") != 0;
+	return proxy_ipvs_ifindex() != 0;
 }
 
 /* Reads a table of TCP sockets (proc_net(5)), but only the listening ones, which come first. */

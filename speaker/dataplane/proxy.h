@@ -9,6 +9,8 @@
 
 /* Returns a static text that explains why the data plane cannot work here, or NULL. */
 const char *proxy_check(struct nfnetlink *netlink);
+/* Returns the index of the interface that has every VIP in IPVS mode, or 0 in other modes. */
+unsigned proxy_ipvs_ifindex(void);
 bool proxy_is_ipvs(void);
 /*
  * Reports whether Cilium runs while kube-proxy does not, in which case any rules of kube-proxy are

@@ -14,6 +14,7 @@
 #include "speaker/dataplane/expressions.h"
 #include "speaker/dataplane/mark.h"
 #include "speaker/dataplane/nfnetlink.h"
+#include "speaker/dataplane/proxy.h"
 #include "speaker/dataplane/tables.h"
 
 #define TABLE      "metallb-selftest"
@@ -65,7 +66,7 @@ static int check_base(struct nfnetlink *netlink)
 	int r = dry_run(netlink, vips_build(&(struct dataplane_view){.vips = &vip, .n_vips = 1}));
 
 	if (r == 0)
-		r = dry_run(netlink, bypass_sample());
+		r = dry_run(netlink, bypass_sample(proxy_is_ipvs()));
 	return r < 0 ? r : nfnetlink_check_conntrack(netlink);
 }
 

@@ -132,10 +132,25 @@ static void test_bypass_sample(void **state)
 	fixture_add(&f, "192.0.2.1", "'ports':[{'port':9}]",
 		    "'ports':[{'port':9}],'endpoints':[" POD("192.0.2.1", "a") "," POD("10.1.0.9",
 										       "dead") "]");
-	_cleanup_free_ char *sample = list(bypass_sample()),
+	_cleanup_free_ char *sample = list(bypass_sample(false)),
 			    *real = list(bypass_build(&b, &f.view, 1));
 
 	assert_string_equal(sample, real);
+	expect_text(bypass_sample(true), true, "ct original zone set");
+}
+
+static void test_bypass_ipvs(void **state)
+{
+	static const char *const dead[] = {"dead"};
+	_cleanup_(fixture_fini) struct fixture f = {.view = {.ipvs = true, .dead = {dead, 1}}};
+	_cleanup_(bypass_fini) struct bypass b = {0};
+
+	(void)state;
+	fixture_add(&f, "192.0.2.1", WEB,
+		    WEB ",'endpoints':[" POD("10.1.0.2", "a") "," POD("10.1.0.9", "dead") "]");
+	fixture_add(&f, "2001:db8::1", WEB,
+		    WEB ",'endpoints':[" POD("fd01::2", "a") "," POD("fd01::9", "dead") "]");
+	expect_listing("bypass-ipvs", bypass_build(&b, &f.view, 1));
 }
 
 static void test_flows(void **state)
@@ -229,10 +244,15 @@ static void test_spread(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_vips),          cmocka_unit_test(test_bypass),
-		cmocka_unit_test(test_bypass_sample), cmocka_unit_test(test_flows),
-		cmocka_unit_test(test_flood_rate),    cmocka_unit_test(test_reply_timeout),
-		cmocka_unit_test(test_spread),        cmocka_unit_test(test_bypass_with_two_slices),
+		cmocka_unit_test(test_vips),
+		cmocka_unit_test(test_bypass),
+		cmocka_unit_test(test_bypass_sample),
+		cmocka_unit_test(test_bypass_ipvs),
+		cmocka_unit_test(test_flows),
+		cmocka_unit_test(test_flood_rate),
+		cmocka_unit_test(test_reply_timeout),
+		cmocka_unit_test(test_spread),
+		cmocka_unit_test(test_bypass_with_two_slices),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

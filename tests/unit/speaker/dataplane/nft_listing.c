@@ -72,6 +72,7 @@ static const char *header_field(struct listing *l, uint32_t base, uint32_t offse
 		{"@nh,24,16", "ip6 daddr"},
 		{"@th,0,2", "sport"},
 		{"@th,2,2", "dport"},
+		{"@th,4,4", "tcp sequence"},
 		{"@th,13,1", "tcp flags"},
 		{"@th,18,2", "tcp urgptr"},
 		{"@th,0,1", "icmp type"},
@@ -129,9 +130,11 @@ static const char *list_meta(struct listing *l, const struct nlattr *const *a)
 static const char *list_ct(struct listing *l, const struct nlattr *const *a)
 {
 	static const struct value keys[] = {
-		[NFT_CT_STATE] = {"state", 4, true},  [NFT_CT_DIRECTION] = {"direction", 1},
-		[NFT_CT_PROTO_DST] = {"dport", 2},    [NFT_CT_DST_IP] = {"ip daddr", 4},
-		[NFT_CT_DST_IP6] = {"ip6 daddr", 16},
+		[NFT_CT_STATE] = {"state", 4, true},   [NFT_CT_DIRECTION] = {"direction", 1},
+		[NFT_CT_PROTO_DST] = {"dport", 2},     [NFT_CT_DST_IP] = {"ip daddr", 4},
+		[NFT_CT_DST_IP6] = {"ip6 daddr", 16},  [NFT_CT_PROTO_SRC] = {"sport", 2},
+		[NFT_CT_SRC_IP] = {"ip saddr", 4},     [NFT_CT_SRC_IP6] = {"ip6 saddr", 16},
+		[NFT_CT_STATUS] = {"status", 4, true}, [NFT_CT_ZONE] = {"zone", 2},
 	};
 	const char *direction = number(a[NFTA_CT_DIRECTION]) ? "reply " : "original ";
 	uint32_t key = number(a[NFTA_CT_KEY]);
@@ -140,6 +143,8 @@ static const char *list_ct(struct listing *l, const struct nlattr *const *a)
 	struct value value = keys[key];
 
 	value.text = format(l, "ct %s%s", a[NFTA_CT_DIRECTION] ? direction : "", value.text);
+	if (a[NFTA_CT_SREG])
+		return format(l, "%s set %s", value.text, load(l, a[NFTA_CT_SREG], value.len));
 	store(l, a[NFTA_CT_DREG], value);
 	return NULL;
 }
