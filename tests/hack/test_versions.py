@@ -35,6 +35,9 @@ def test_previous_release(tmp_path, monkeypatch):
     assert versions.previous_commit() == second
 
     assert versions.history_missing() is None
+    assert "OLDEST_COMMIT" in versions.oldest_missing()
+    monkeypatch.setattr(versions, "OLDEST_COMMIT", candidate)
+    assert versions.oldest_missing() is None
     git("clone", "--depth=1", f"file://{tmp_path}", "shallow")
     monkeypatch.setattr(versions, "PROJECT", tmp_path / "shallow")
     assert "--unshallow" in versions.history_missing()

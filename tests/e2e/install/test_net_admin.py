@@ -105,11 +105,11 @@ def test_migration(cluster, tmp_path, tool):
             site.wait_for(OURS)
 
 
-@requires(versions.history_missing)
+@requires(versions.oldest_missing)
 @pytest.mark.parametrize("uses_helm", [False, True], ids=["manifest", "helm"])
 def test_upgrade(tmp_path, uses_helm):
     """With the setting false, an upgrade succeeds. Without it, the rollout stops at the first node until it is set again."""
-    old, new = versions.previous(), versions.current()
+    old, new = versions.oldest(), versions.current()
 
     def deploy(version, flags=""):
         if uses_helm:

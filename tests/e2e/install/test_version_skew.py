@@ -25,6 +25,7 @@ from tests.helm import chart
 
 MIXED_S = 60
 upgrades = pytest.mark.parametrize("builds", [
+    pytest.param((versions.oldest, versions.current), id="from-oldest", marks=requires(versions.oldest_missing)),
     pytest.param((versions.previous, versions.current), id="from-previous", marks=requires(versions.history_missing)),
     pytest.param((versions.current, versions.following), id="to-next"),
 ])

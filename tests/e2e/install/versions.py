@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The builds that test_version_skew.py runs together: the previous release, this tree, and a stand-in for the next release.
+"""The builds that test_version_skew.py runs together: the oldest version that can be upgraded, the previous release, this tree,
+and a stand-in for the next release.
 
-The first and the last are built in build/versions with the options of the build under test. hack/test builds them before
+All but this tree are built in build/versions with the options of the build under test. hack/test builds them before
 any test starts, by running this module, and then sets METALLB_VERSIONS_BUILT.
 """
 
@@ -18,7 +19,9 @@ import yaml
 from tests.cluster.images import PROGRAMS, PROJECT, build_directory
 
 # Takes the place of the previous release until a tag exists.
-PINNED_COMMIT = "ea21d55ef0c7056b76d9d6174e5227c0fb3ab0fe"
+PINNED_COMMIT = "165a1ef2397ca6b7bac88465c478fd8a6ec28235"
+# The oldest version in docs/reference/changes.md. Its speakers have no NET_ADMIN by default.
+OLDEST_COMMIT = "ea21d55ef0c7056b76d9d6174e5227c0fb3ab0fe"
 DIRECTORY = PROJECT / "build/versions"
 
 
@@ -59,7 +62,7 @@ def current():
     return Version("current", PROJECT, build_directory())
 
 
-# The previous release.
+# The earlier versions.
 
 
 def _previous_revision():
@@ -69,31 +72,48 @@ def _previous_revision():
     return f"{tags[0] if tags else PINNED_COMMIT}^{{commit}}"
 
 
+def _exists(revision):
+    return subprocess.run(["git", "cat-file", "-e", revision], cwd=PROJECT, capture_output=True, check=False).returncode == 0
+
+
 def history_missing():
     if not (PROJECT / ".git").exists():
         return "a source archive lacks the previous release; use a clone"
     if _git("rev-parse", "--is-shallow-repository") == "true":
         return "a shallow clone lacks the previous release; run `git fetch --unshallow --tags`"
-    if subprocess.run(["git", "cat-file", "-e", _previous_revision()], cwd=PROJECT, capture_output=True, check=False).returncode:
+    if not _exists(_previous_revision()):
         return "the history has neither an earlier tag nor PINNED_COMMIT; tag a release candidate"
     return None
+
+
+def oldest_missing():
+    return history_missing() or (None if _exists(OLDEST_COMMIT) else "the history lacks OLDEST_COMMIT")
 
 
 def previous_commit():
     return _git("rev-parse", "--verify", _previous_revision())
 
 
-@functools.cache
-def previous():
+def _build_commit(name, commit):
     """The source and the build are kept for later runs."""
-    directory = DIRECTORY / previous_commit()
+    directory = DIRECTORY / commit
     if not directory.exists():
         partial = directory.with_suffix(".partial")
         partial.mkdir(parents=True, exist_ok=True)
         _run("tar", "-x", "-C", partial, input=_run("git", "archive", directory.name))
         partial.rename(directory)
     # A sanitizer report or a newer compiler's warning would fail the tests, and a released version cannot be fixed.
-    return _build("previous", directory, "-DMETALLB_SANITIZE=OFF", "-DMETALLB_WERROR=OFF")
+    return _build(name, directory, "-DMETALLB_SANITIZE=OFF", "-DMETALLB_WERROR=OFF")
+
+
+@functools.cache
+def previous():
+    return _build_commit("previous", previous_commit())
+
+
+@functools.cache
+def oldest():
+    return _build_commit("oldest", OLDEST_COMMIT)
 
 
 # The stand-in for the next release.
@@ -151,3 +171,5 @@ if __name__ == "__main__":
     following()
     if not history_missing():
         previous()
+    if not oldest_missing():
+        oldest()
