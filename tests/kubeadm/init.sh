@@ -93,9 +93,9 @@ disable_apparmor = true # The profile would be loaded for the whole machine.
 END
 }
 
-# supervise PROGRAM ARGUMENT...: restarts the program whenever it exits, as systemd would.
+# supervise PROGRAM ARGUMENT...: restarts the program whenever it exits, as systemd would, until /run/PROGRAM.stopped exists.
 supervise() {
-    while :; do
+    until [ -e "/run/$1.stopped" ]; do
         "$@" >>"/var/log/$1.log" 2>&1 &
         echo $! >"/run/$1.pid"
         wait $! || echo "$1 exited with status $?"

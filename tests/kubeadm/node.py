@@ -5,8 +5,10 @@ import os
 import pathlib
 import re
 import subprocess
+import time
 
 from tests.cluster import netns, procs
+from tests.support import crashes
 
 from . import cgroups
 
@@ -98,6 +100,23 @@ class Node:
         if self.ns:
             self.ns.close()
         self.ns = self.port = self._init = None
+
+    def stop_kubelet(self):
+        """Stops the kubelet until the next boot. Returns the PIDs of the containers, which the caller may then terminate."""
+        self.shell('touch /run/kubelet.stopped; pid=$(</run/kubelet.pid); kill "$pid"; while [ -e "/proc/$pid" ]; do sleep 0.05; done')
+        tasks = [line.split() for line in self.shell("ctr -n k8s.io tasks list").splitlines()]
+        pids = [pid for _, pid, state in tasks if state == "RUNNING"]
+        for pid in pids:
+            crashes.expect(f"{self.name}/{pid}", *crashes.STOPPED)
+        return pids
+
+    def begin_shutdown(self):
+        """Stops the kubelet and sends SIGTERM to each container, as systemd does. The kernel replies until power_off().
+
+        Returns the time.monotonic() of the signals.
+        """
+        self.shell(f"kill {' '.join(self.stop_kubelet())}")
+        return time.monotonic()
 
     def prefix(self):
         """Returns the command prefix that enters this node and keeps the caller's working directory."""

@@ -58,6 +58,7 @@ spec:
       containers:
       - name: web
         image: nginx:stable
+        env: [{name: DRAIN_SECONDS, value: "0"}] # As PID 1, the server would otherwise ignore SIGTERM.
         ports: [{name: http, containerPort: 80}]
         readinessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 1, timeoutSeconds: 10}
 """
