@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/dataplane/bypass.h"
 
+#include <sys/param.h>
+
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/bypass_rules.h"
+#include "speaker/net/timers.h"
 
 /*
  * target_port() compares about this many ports in the time that it takes to install one map
@@ -13,7 +16,7 @@
 struct selection {
 	struct bypass *next;
 	const struct bypass *previous;
-	const struct strs *dead;
+	const struct dataplane_view *view;
 	/*
 	 * Maps a port key to its struct dataplane_vip. If several Services claim the port, the
 	 * value is a pointer to this table instead.
@@ -29,7 +32,7 @@ struct candidate {
 
 static bool is_dead(const struct selection *s, const struct endpoint *ep)
 {
-	return strs_bsearch(s->dead, ep->node_name);
+	return strs_bsearch(&s->view->dead, ep->node_name);
 }
 
 static bool is_ready(const struct dataplane_vip *vip, const struct endpointslice *slice,
@@ -52,12 +55,51 @@ static uint16_t target_port(const struct endpointslice *slice, const struct serv
 	return 0;
 }
 
+/* Adds an endpoint on a dead node to `stale`. An update never postpones the move of UDP flows. */
+static void add_stale(const struct selection *s, struct set_key flow, const struct endpoint *ep)
+{
+	struct bypass *b = s->next;
+	usec_t at = s->now + PAUSE_GRACE;
+
+	key_add(&flow, ep->address.b, IP_BITS(ep->address.family) / 8);
+	const usec_t *known = table_find_n(&s->previous->stale, flow.b, flow.len);
+
+	if (strs_bsearch(&s->view->shut_down, ep->node_name))
+		at = s->now;
+	else if (strs_bsearch(&s->view->running, ep->node_name))
+		at = USEC_NEVER;
+	b->stale_changed |= !known || at < *known;
+	at = known ? MIN(*known, at) : at;
+	table_set_n(&b->stale, flow.b, flow.len, arena_memdup(b->arena, &at, sizeof(at)));
+}
+
+/* Adds the port's ready endpoints on dead nodes to `stale`. Returns false if there are none. */
+static bool add_dead_endpoints(const struct selection *s, const struct bypass_port *p,
+			       const struct service_port *port)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < p->vip->slices.n; i++) {
+		const struct endpointslice *slice = p->vip->slices.items[i];
+
+		if (target_port(slice, port) == 0)
+			continue;
+		slice_for_each (slice, ep) {
+			if (!is_ready(p->vip, slice, &ep) || !is_dead(s, &ep))
+				continue;
+			add_stale(s, p->key, &ep);
+			any = true;
+		}
+	}
+	return any;
+}
+
 /*
- * Writes the sorted keys (IP . port) of ready endpoints to `out` and returns their count. Selects
- * the endpoints on dead nodes if `dead` is set, and otherwise those on all other nodes.
+ * Writes the sorted keys (IP . port) of the ready endpoints on live nodes to `out`, and returns
+ * their count.
  */
-static uint32_t list_endpoints(const struct selection *s, const struct dataplane_vip *vip,
-			       const struct service_port *port, bool dead, struct set_key *out)
+static uint32_t list_targets(const struct selection *s, const struct dataplane_vip *vip,
+			     const struct service_port *port, struct set_key *out)
 {
 	uint32_t n = 0, unique = 0;
 
@@ -66,7 +108,7 @@ static uint32_t list_endpoints(const struct selection *s, const struct dataplane
 		uint16_t number = target_port(slice, port);
 
 		slice_for_each (slice, ep) {
-			if (number == 0 || !is_ready(vip, slice, &ep) || is_dead(s, &ep) != dead)
+			if (number == 0 || !is_ready(vip, slice, &ep) || is_dead(s, &ep))
 				continue;
 			out[n] = key_of_ip(&ep.address);
 			key_add_port(&out[n++], number);
@@ -91,27 +133,18 @@ static void select_port(struct selection *s, const struct candidate *c,
 	if (port->protocol == SVC_SCTP || table_find_n(&s->owners, p.key.b, p.key.len) != c->vip)
 		return;
 	p.targets = arena_calloc(b->arena, c->n_endpoints, sizeof(*p.targets));
-	p.n_targets = list_endpoints(s, c->vip, port, false, p.targets);
-	struct set_key *dead = p.targets + p.n_targets;
-	uint32_t n_dead = list_endpoints(s, c->vip, port, true, dead);
-
-	if (p.n_targets == 0 || (n_dead == 0 && (!before || before->until <= s->now)))
+	p.n_targets = list_targets(s, c->vip, port, p.targets);
+	if (p.n_targets == 0)
 		return;
-	if (n_dead == 0)
+	bool any_dead = add_dead_endpoints(s, &p, port);
+
+	if (!any_dead && (!before || before->until <= s->now))
+		return;
+	if (!any_dead)
 		p.until = before->until == USEC_NEVER ? s->now + BYPASS_LINGER : before->until;
 	if (p.until < b->deadline)
 		b->deadline = p.until;
 	table_set_n(&b->ports, p.key.b, p.key.len, arena_memdup(b->arena, &p, sizeof(p)));
-	for (uint32_t i = 0; i < n_dead; i++) {
-		struct set_key flow = p.key;
-
-		key_add(&flow, dead[i].b, IP_BITS(c->vip->ip.family) / 8);
-		const usec_t *known = table_find_n(&s->previous->stale, flow.b, flow.len);
-		usec_t paused_until = known ? *known : s->now + PAUSE_GRACE;
-
-		table_set_n(&b->stale, flow.b, flow.len,
-			    arena_memdup(b->arena, &paused_until, sizeof(paused_until)));
-	}
 }
 
 /* Records the VIP's ports in `owners`. Returns true if any of those ports may need the bypass. */
@@ -182,7 +215,7 @@ struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, u
 	if (v->dead.n == 0 || v->n_vips == 0)
 		return NULL;
 	b->arena = arena_new();
-	select_all(&(struct selection){b, &previous, &v->dead, .now = now}, v);
+	select_all(&(struct selection){b, &previous, v, .now = now}, v);
 	b->n_bypassed = table_count(&b->ports);
 	return bypass_rules_build(b, v->ipvs);
 }

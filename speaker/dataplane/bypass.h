@@ -24,12 +24,13 @@ struct bypass {
 	struct table ports; /* of struct bypass_port, by its key */
 	/*
 	 * Maps VIP . protocol . port . dead endpoint IP, as struct set_key, to a usec_t: the time
-	 * until which the endpoint's node may only be paused.
+	 * at which UDP flows leave the endpoint, or USEC_NEVER.
 	 */
 	struct table stale;
-	size_t n_bypassed; /* number of bypassed ports */
-	size_t n_skipped;  /* VIPs beyond the limits; the most expensive are skipped first */
-	usec_t deadline;   /* time of the next build; USEC_NEVER if none is due */
+	bool stale_changed; /* The last build added a key to `stale`, or moved a time forward. */
+	size_t n_bypassed;  /* number of bypassed ports */
+	size_t n_skipped;   /* VIPs beyond the limits; the most expensive are skipped first */
+	usec_t deadline;    /* time of the next build; USEC_NEVER if none is due */
 };
 
 /* Returns a ruleset that the caller owns, or NULL if no port is bypassed. */

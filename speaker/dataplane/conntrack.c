@@ -51,10 +51,12 @@ static bool is_stale(struct span attributes, bool v4, const struct table *stale,
 	    !add_field(&key, find(reply_ips, v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), len) ||
 	    status.len != 4)
 		return false;
-	const usec_t *paused_until = table_find_n(stale, key.b, key.len);
+	const usec_t *udp_moves_at = table_find_n(stale, key.b, key.len);
 
-	return paused_until && (!(status.data[3] & IPS_SEEN_REPLY) ||
-				(protocol.data[0] == IPPROTO_UDP && now >= *paused_until));
+	if (!udp_moves_at)
+		return false;
+	return protocol.data[0] == IPPROTO_UDP ? now >= *udp_moves_at
+					       : !(status.data[3] & IPS_SEEN_REPLY);
 }
 
 bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, usec_t now,

@@ -15,8 +15,9 @@ struct nlmsghdr;
  * Parses one message of a conntrack dump. If the entry is in `stale` (see struct bypass), appends a
  * request to delete it and returns true. Malformed messages are ignored.
  *
- * An entry that has seen a reply must survive if the node turns out to be alive. Such a TCP entry
- * is never deleted, and such a UDP entry only once `now` has reached the time in `stale`.
+ * A flow must survive if the node turns out to be alive. So a TCP entry is deleted only if it has
+ * seen no reply, and a UDP entry, which may never see one, once `now` has reached the time in
+ * `stale`.
  */
 bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, usec_t now,
 		      struct buf *out);

@@ -32,9 +32,10 @@ struct dataplane {
 	struct features features;
 	ev_timer timer; /* fires at features.due or, while busy, after STALL_TIMEOUT */
 	usec_t pass_start;
-	struct table pod_ips; /* see pod_ips.h */
-	bool pods_read;       /* `pod_ips` is up to date. */
-	size_t peers_skipped; /* as last logged */
+	struct table pod_ips;  /* see pod_ips.h */
+	bool pods_read;        /* `pod_ips` is up to date. */
+	size_t peers_skipped;  /* as last logged */
+	struct table absences; /* see member_list_read() */
 
 	bool busy, stalled;
 	struct dataplane_request request; /* in flight; without its view */
@@ -224,7 +225,7 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,
 								d->o.opt->heartbeat_timeout}};
-	const struct member_list members = member_list_read(ctx->health, a, now);
+	const struct member_list members = member_list_read(ctx->health, &d->absences, a, now);
 	const struct view_sources from = {&members, ctx->cache, d->o.links, &d->pod_ips};
 
 	add_nodes(d, &q.view, &from, a);
@@ -495,6 +496,7 @@ struct dataplane *dataplane_free(struct dataplane *d)
 	ev_timer_stop(d->loop, &d->timer);
 	features_fini(&d->features);
 	table_fini(&d->pod_ips);
+	table_fini(&d->absences);
 	buf_fini(&d->reported);
 	free(d);
 	return NULL;

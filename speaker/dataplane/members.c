@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "speaker/dataplane/specs.h"
 #include "speaker/dataplane/view.h"
 #include "speaker/health/link_state.h"
 
@@ -15,13 +14,17 @@
  */
 #define STOPPED_GRACE (80 * USEC_PER_SEC)
 
-/* Returns the time until which a Down peer may return with its connections, or 0. */
-static usec_t paused_until(const struct health_node *peer, usec_t now)
-{
-	bool down = peer->status.flags & FLAG_FLOW_FORWARDING && peer->state == NODE_DOWN;
+/*
+ * How long the bypass outlasts a node that has left the cluster. Kubernetes deletes the pods of a
+ * deleted Node one by one, and the speaker's may be the first.
+ */
+#define REMOVED_GRACE (10 * USEC_PER_SEC)
 
-	return down && now < peer->since + PAUSE_GRACE ? peer->since + PAUSE_GRACE : 0;
-}
+/* One uninterrupted period in which a node's pods may be unable to serve. */
+struct absence {
+	usec_t since, seen_at;
+	enum bypass_cause cause; /* as of `seen_at` */
+};
 
 static bool forwards_flows(const struct health_node *peer, usec_t now)
 {
@@ -97,17 +100,80 @@ static bool is_isolated(const struct health *h)
 	       health_is_outdated(h);
 }
 
-/* Decides whether new connections avoid the endpoints on a peer. */
-static bool is_bypassed(const struct health_node *peer)
+static enum bypass_cause cause_of(const struct health_node *peer)
 {
+	bool lacks_speaker = peer->state == NODE_RESTARTING || peer->state == NODE_STOPPED;
+
 	/*
 	 * After a quick reboot, the node's old endpoints are still ready although no pod runs yet.
 	 */
 	if (peer->returning &&
 	    (peer->state == NODE_STARTING || peer->status.faults & FAULT_NOT_VERIFIED))
-		return true;
-	return peer->state == NODE_DOWN ||
-	       (node_is_active(peer->state) && peer->status.faults & FAULTS_POD_NETWORK);
+		return BYPASS_UNREACHABLE;
+	if (node_announced_shutdown(peer) && peer->state != NODE_GOSSIP_ONLY)
+		return BYPASS_SHUTDOWN;
+	if (peer->state == NODE_DOWN ||
+	    (node_is_active(peer->state) && peer->status.faults & FAULTS_POD_NETWORK))
+		return BYPASS_UNREACHABLE;
+	if (peer->status.flags & FLAG_NODE_STOPPING
+		    ? lacks_speaker || node_is_active(peer->state)
+		    : lacks_speaker && peer->status.phase == PHASE_READY)
+		return BYPASS_NO_SPEAKER;
+	return BYPASS_NONE;
+}
+
+/* Reports whether the only evidence against a peer is the loss of its speaker. */
+static bool lost_only_speaker(const struct health_node *peer)
+{
+	return peer->state != NODE_DOWN && cause_of(peer) >= BYPASS_SHUTDOWN;
+}
+
+/*
+ * Reports whether most nodes have lost only their speaker. The speakers are then the likelier
+ * cause, and a bypass would send all traffic to a few pods.
+ */
+static bool most_lost_speakers(const struct health *h)
+{
+	const struct health_node *peer;
+	size_t n = 0;
+
+	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
+		n += lost_only_speaker(peer);
+	return 2 * n > health_peer_count(h) + 1;
+}
+
+/* Returns why new connections avoid the endpoints on a peer, and updates its entry in `absences`.
+ */
+static enum bypass_cause absence_update(struct table *absences, const struct health_node *peer,
+					bool distrusts_speakers, usec_t now)
+{
+	enum bypass_cause cause = cause_of(peer);
+
+	if (!cause) {
+		table_del(absences, peer->name);
+		return BYPASS_NONE;
+	}
+	struct absence *a = table_ensure(absences, peer->name, sizeof(*a));
+	usec_t since = a->since ?: now;
+
+	if (lost_only_speaker(peer) && (distrusts_speakers || now >= since + SHUTDOWN_MAX))
+		cause = BYPASS_NONE;
+	*a = (struct absence){since, now, cause};
+	return cause;
+}
+
+/* Lists the bypassed nodes that the health engine has just forgotten. */
+static void add_removed(struct member_list *list, struct table *absences, const struct health *h,
+			usec_t now)
+{
+	table_for_each (absences, e) {
+		const struct absence *a = e->value;
+
+		if (now >= a->seen_at + REMOVED_GRACE)
+			table_del(absences, e->key);
+		else if (a->cause && !list->isolated && !health_find(h, e->key))
+			list->items[list->n++] = (struct member_info){e->key, a->cause};
+	}
 }
 
 static int member_cmp(const void *a, const void *b)
@@ -115,26 +181,31 @@ static int member_cmp(const void *a, const void *b)
 	return strcmp(((const struct member_info *)a)->name, ((const struct member_info *)b)->name);
 }
 
-struct member_list member_list_read(const struct health *h, struct arena *a, usec_t now)
+struct member_list member_list_read(const struct health *h, struct table *absences, struct arena *a,
+				    usec_t now)
 {
 	const struct health_node *peer;
+	bool distrusts_speakers = most_lost_speakers(h);
 	struct member_list list = {
-		.items = arena_calloc(a, health_peer_count(h), sizeof(*list.items)),
+		.items = arena_calloc(a, health_peer_count(h) + table_count(absences),
+				      sizeof(*list.items)),
 		.isolated = is_isolated(h),
 		.complete = health_state_count(h, NODE_UNKNOWN) == 0,
 	};
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
-		struct member_info m = {peer->name, !list.isolated && is_bypassed(peer),
+		enum bypass_cause cause = absence_update(absences, peer, distrusts_speakers, now);
+		struct member_info m = {peer->name, list.isolated ? BYPASS_NONE : cause,
 					forwards_flows(peer, now)};
-		usec_t until = paused_until(peer, now);
 
-		list.paused_until = MAX(list.paused_until, until);
+		if (peer->status.flags & FLAG_FLOW_FORWARDING && now < node_paused_until(peer))
+			list.paused_until = MAX(list.paused_until, node_paused_until(peer));
 		if (m.forwards_flows)
 			add_macs(&m, peer, a);
 		if (m.bypassed || m.forwards_flows)
 			list.items[list.n++] = m;
 	}
+	add_removed(&list, absences, h, now);
 	if (health_self(h)->status.flags & FLAG_FLOW_FORWARDING)
 		add_own_faults(&list, h, a);
 	if (list.n > 1)

@@ -11,10 +11,19 @@
 #include "speaker/net/frame.h"
 
 struct health;
+struct table;
+
+/* Why new connections avoid a node's endpoints. The cause decides when UDP flows leave them. */
+enum bypass_cause {
+	BYPASS_NONE,
+	BYPASS_UNREACHABLE, /* The node may only be paused, so UDP flows move after PAUSE_GRACE. */
+	BYPASS_SHUTDOWN,    /* The speaker announced the node's shutdown. UDP flows move at once. */
+	BYPASS_NO_SPEAKER,  /* The kernel replies, and the pods may still run. UDP flows stay. */
+};
 
 struct member_info {
 	const char *name;
-	bool bypassed;       /* New connections avoid the node's endpoints. */
+	enum bypass_cause bypassed;
 	bool forwards_flows; /* The node has the flow forwarding rules installed. */
 	const struct mac *macs;
 	size_t n_macs;
@@ -35,10 +44,13 @@ struct member_list {
 };
 
 /*
- * Lists the other nodes that are bypassed or forward flows. The result lives in `a` and borrows
+ * Lists the other nodes that are bypassed or forward flows. Call after each change of a node's
+ * state, and every second while a node is bypassed. `absences` starts empty and keeps private state
+ * between the calls. The result lives in `a`, and borrows from `absences` until the next call and
  * from the health engine until its next input.
  */
-struct member_list member_list_read(const struct health *h, struct arena *a, usec_t now);
+struct member_list member_list_read(const struct health *h, struct table *absences, struct arena *a,
+				    usec_t now);
 /*
  * Reports whether a fault keeps this node from serving the clients of a VIP. `interfaces` are those
  * that the VIP's advertisements name, if any.

@@ -137,6 +137,8 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 	for (size_t i = 0; i < v->n_vips; i++)
 		put_vip(out, &v->vips[i], with_slices ? &v->dead : NULL);
 	put_gateways(out, v);
+	put_strings(out, &v->shut_down);
+	put_strings(out, &v->running);
 }
 
 /* ---- decoding ---- */
@@ -171,6 +173,13 @@ static struct strs take_strings(struct rd *r, size_t max_len, struct arena *a)
 	for (size_t i = 0; i < n; i++)
 		items[i] = field_take_string(r, max_len);
 	return (struct strs){items, n};
+}
+
+static struct strs take_nodes(struct rd *r, struct arena *a)
+{
+	struct strs names = take_strings(r, ANY_LENGTH, a);
+
+	return strs_sorted(a, &names);
 }
 
 static const struct service_port *take_ports(struct rd *r, struct arena *a, size_t *n)
@@ -288,8 +297,7 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 	v->self6 = take_optional_ip(r, IP_V6);
 	v->interfaces = take_strings(r, DEVICE_NAME_MAX, a);
 	v->down_links = take_strings(r, DEVICE_NAME_MAX, a);
-	v->dead = take_strings(r, ANY_LENGTH, a);
-	v->dead = strs_sorted(a, &v->dead);
+	v->dead = take_nodes(r, a);
 
 	v->n_peers = field_take_u32(r, FLOW_PEERS_MAX);
 	struct flow_peer *peers = arena_calloc(a, v->n_peers, sizeof(*peers));
@@ -305,6 +313,8 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 		take_vip(r, a, &vips[i]);
 	v->vips = vips;
 	take_gateways(r, a, v);
+	v->shut_down = take_nodes(r, a);
+	v->running = take_nodes(r, a);
 }
 
 bool dataplane_request_decode(const void *data, size_t len, struct arena *a,

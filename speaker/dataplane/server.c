@@ -49,7 +49,7 @@ static int update_bypass(struct server *s, const struct dataplane_view *v, usec_
 	host_remove_vips(&permitted, &own, a);
 	r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, &permitted, now),
 			     now);
-	if (r > 0)
+	if (r > 0 || (r == 0 && s->bypass.stale_changed))
 		sweep_request(s->sweep);
 	if (r >= 0)
 		s->status.n_bypassed = s->bypass.n_bypassed;

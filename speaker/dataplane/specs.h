@@ -21,9 +21,6 @@ enum feature_id {
 
 enum feature_action { FEATURE_KEEP, FEATURE_UPDATE, FEATURE_REMOVE };
 
-/* How long a dead node may only be paused: a pause of 5 s, and time for the node to resume. */
-#define PAUSE_GRACE (6 * USEC_PER_SEC)
-
 #define TABLE_COUNTERS_MAX 8
 
 struct table_spec {

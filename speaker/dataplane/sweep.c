@@ -41,16 +41,16 @@ static int on_entry(const struct nlmsghdr *entry, void *user)
 	return MNL_CB_OK;
 }
 
-/* Sets the timer to the requested pass, or to the end of a pause grace if that is earlier. */
+/* Sets the timer to the requested pass or, without one, to the next move of UDP flows. */
 static void schedule(struct sweep *s)
 {
 	usec_t at = s->due;
 
 	table_for_each (s->stale, e) {
-		usec_t paused_until = *(const usec_t *)e->value;
+		usec_t moves_at = *(const usec_t *)e->value;
 
-		if (paused_until > s->started && paused_until < at)
-			at = paused_until;
+		if (s->due == USEC_NEVER && moves_at > s->started && moves_at < at)
+			at = moves_at;
 	}
 	loop_timer_at(s->loop, &s->start, at);
 }

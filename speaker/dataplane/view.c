@@ -117,16 +117,27 @@ void view_add_interfaces(struct dataplane_view *v, const struct links *links, st
 	v->interfaces = (struct strs){names, n};
 }
 
+/* Returns the names of the nodes that are bypassed for `cause`, or for any cause if BYPASS_NONE. */
+static struct strs bypassed_names(const struct member_list *members, enum bypass_cause cause,
+				  struct arena *a)
+{
+	const char **names = arena_calloc(a, members->n, sizeof(*names));
+	size_t n = 0;
+
+	for (size_t i = 0; i < members->n; i++)
+		if (members->items[i].bypassed && (!cause || members->items[i].bypassed == cause))
+			names[n++] = members->items[i].name;
+	return (struct strs){names, n};
+}
+
 size_t view_add_nodes(struct dataplane_view *v, const struct view_sources *from, struct arena *a)
 {
 	const struct member_list *members = from->members;
 	struct node_ips self = node_ips(from, v->self, a);
-	const char **dead = arena_calloc(a, members->n, sizeof(*dead));
 
-	for (size_t i = 0; i < members->n; i++)
-		if (members->items[i].bypassed)
-			dead[v->dead.n++] = members->items[i].name;
-	v->dead.items = dead;
+	v->dead = bypassed_names(members, BYPASS_NONE, a);
+	v->shut_down = bypassed_names(members, BYPASS_SHUTDOWN, a);
+	v->running = bypassed_names(members, BYPASS_NO_SPEAKER, a);
 	v->peer_paused = members->paused_until != 0;
 	v->down_links = members->down_links;
 	v->faults = members->faults;
@@ -137,6 +148,8 @@ size_t view_add_nodes(struct dataplane_view *v, const struct view_sources *from,
 
 uint64_t view_hash_nodes(const struct dataplane_view *v)
 {
+	const struct strs lists[] = {v->interfaces, v->down_links, v->dead, v->shut_down,
+				     v->running};
 	_cleanup_(buf_fini) struct buf b = {0};
 
 	buf_add(&b, &v->ipvs, sizeof(v->ipvs));
@@ -144,12 +157,9 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 	buf_add(&b, &v->faults, sizeof(v->faults));
 	buf_add(&b, &v->self4, sizeof(v->self4));
 	buf_add(&b, &v->self6, sizeof(v->self6));
-	for (size_t i = 0; i < v->interfaces.n; i++)
-		buf_printf(&b, "interface %s\n", v->interfaces.items[i]);
-	for (size_t i = 0; i < v->down_links.n; i++)
-		buf_printf(&b, "down %s\n", v->down_links.items[i]);
-	for (size_t i = 0; i < v->dead.n; i++)
-		buf_printf(&b, "dead %s\n", v->dead.items[i]);
+	for (size_t k = 0; k < ARRAY_SIZE(lists); k++)
+		for (size_t i = 0; i < lists[k].n; i++)
+			buf_printf(&b, "%zu %s\n", k, lists[k].items[i]);
 	for (size_t i = 0; i < v->n_peers; i++) {
 		const struct flow_peer *p = &v->peers[i];
 		const struct ip ips[] = {p->v4, p->v6, p->local, p->remote};

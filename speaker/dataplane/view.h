@@ -51,9 +51,11 @@ struct dataplane_view {
 	bool ipvs;                /* kube-proxy runs in IPVS mode. */
 	usec_t heartbeat_timeout; /* constant, so not part of view_hash_nodes() */
 
-	struct ip self4, self6;        /* node IPs; IP_NONE if unknown */
-	struct strs interfaces;        /* usable for layer 2; only with spreadConnections */
-	struct strs dead;              /* sorted node names; empty while this node is isolated */
+	struct ip self4, self6; /* node IPs; IP_NONE if unknown */
+	struct strs interfaces; /* usable for layer 2; only with spreadConnections */
+	struct strs dead;       /* sorted node names; empty while this node is isolated */
+	/* The nodes of `dead` with BYPASS_SHUTDOWN and with BYPASS_NO_SPEAKER; also sorted. */
+	struct strs shut_down, running;
 	const struct flow_peer *peers; /* sorted by name */
 	size_t n_peers;
 	bool peer_paused; /* A node that is missing from `peers` may return with its connections. */

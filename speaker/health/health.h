@@ -15,6 +15,7 @@
 #include "speaker/health/fsm.h"
 #include "speaker/health/wire.h"
 #include "speaker/net/frame.h"
+#include "speaker/net/timers.h"
 
 /* number of live peers that a node monitors on each side of its position in the ring */
 #define HEALTH_NEIGHBORS 2
@@ -37,6 +38,11 @@ enum node_flag {
 	FLAG_HASH_ELECTION = 1,
 	FLAG_NO_NETWORK = 2, /* The Node has the NetworkUnavailable condition. */
 	FLAG_FLOW_FORWARDING = 4,
+	/*
+	 * The speaker got a termination signal that no deletion of its pod explains, so the node's
+	 * other pods are probably stopping too.
+	 */
+	FLAG_NODE_STOPPING = 8,
 };
 
 /* The status that a speaker publishes about its own node, in a RECORD_STATUS record. */
@@ -80,6 +86,20 @@ struct health_node {
 	 */
 	usec_t longest_pause;
 };
+
+/* Reports whether the node's last speaker gave up its VIPs because the node is shutting down. */
+static inline bool node_announced_shutdown(const struct health_node *node)
+{
+	return node->status.phase == PHASE_SHUTDOWN && node->status.flags & FLAG_NODE_STOPPING;
+}
+
+/* Returns until when a Down node may only be paused, or 0 if the node is not Down or shut down. */
+static inline usec_t node_paused_until(const struct health_node *node)
+{
+	bool silent = node->state == NODE_DOWN && !node_announced_shutdown(node);
+
+	return silent ? node->since + PAUSE_GRACE : 0;
+}
 
 /*
  * Callbacks from the health engine, which may query the engine but must not pass input to it.

@@ -33,6 +33,10 @@
 #define UNMUTE_AFTER(timeout) (2 * POLL_INTERVAL(timeout))
 /* Such waits advance in steps, so that a stall of the process does not shorten them. */
 #define UNMUTE_STEP(timeout) (POLL_INTERVAL(timeout) / 2)
+/* how long a Down node may only be paused: a pause of 5 s, and time for the node to resume */
+#define PAUSE_GRACE (6 * USEC_PER_SEC)
+/* the longest bypass of a node that has lost its speaker, while that node's kernel replies */
+#define SHUTDOWN_MAX (120 * USEC_PER_SEC)
 
 /* ---- VIPs ---- */
 

@@ -230,6 +230,7 @@ void lifecycle_tick_stop(struct plan *p)
 	enum termination_cause cause = p->termination.cause;
 	bool can_restart = can_restart_gracefully(p);
 
+	node_health_set_flag(&p->nodes, FLAG_NODE_STOPPING, !p->termination.pod_deleted);
 	if (p->ctx.lifecycle.stop == LIFECYCLE_TERMINATING &&
 	    (cause != TERMINATION_UNKNOWN || !can_restart)) {
 		bool restarting = can_restart && cause == TERMINATION_RESTART;
@@ -240,6 +241,8 @@ void lifecycle_tick_stop(struct plan *p)
 		node_health_publish(&p->nodes, p->now);
 		members_leave(p->ctx.members, p->now);
 	}
+	if (p->nodes.status_dirty) /* plan_can_exit() waits only for what is published. */
+		node_health_publish(&p->nodes, p->now);
 	if (cause == TERMINATION_SHUTDOWN)
 		sessions_set_mode(p->ctx.sessions, SESSIONS_SHUTDOWN, p->now);
 }

@@ -150,6 +150,14 @@ static bool has_hash_peer(const struct plan_context *ctx)
 	return false;
 }
 
+void node_health_set_flag(struct node_health *n, enum node_flag flag, bool set)
+{
+	unsigned flags = set ? n->flags | flag : n->flags & ~(unsigned)flag;
+
+	n->status_dirty |= flags != n->flags;
+	n->flags = flags;
+}
+
 void node_health_publish(struct node_health *n, usec_t now)
 {
 	const struct plan_context *ctx = n->ctx;
@@ -157,7 +165,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 	const struct node *object = cache_find(ctx->cache, API_NODE, NULL, self->name);
 	const char *link = vips_down_link(ctx->vips);
 	struct node_status status = {lifecycle_phase(&ctx->lifecycle),
-				     link_monitor_faults(&n->links, now)};
+				     link_monitor_faults(&n->links, now), n->flags};
 
 	status.faults |= checks_faults(ctx->checks);
 	if (n->failed_link_tests >= LINK_TESTS)
@@ -172,8 +180,6 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.flags |= FLAG_HASH_ELECTION;
 	if (object && object->network_unavailable)
 		status.flags |= FLAG_NO_NETWORK;
-	if (n->flow_forwarding)
-		status.flags |= FLAG_FLOW_FORWARDING;
 	health_publish(ctx->health, RECORD_STATUS, STATUS_KEY_LINK, link, strlen(link));
 	health_set_status(ctx->health, status, now);
 	faults_log(n, self);

@@ -16,9 +16,6 @@ struct node_health {
 	bool (*watches_fail)(void *user); /* See struct plan_spec. */
 	void *user;
 
-	/* Input fields. Call node_health_publish() after changing any of these fields. */
-	bool flow_forwarding;
-
 	/* Output fields, which the caller clears after handling them. */
 	bool replan;      /* The result of any election may have changed. */
 	usec_t failed_at; /* when a peer last failed */
@@ -29,6 +26,7 @@ struct node_health {
 	bool peers_known;
 	unsigned first_rounds_left; /* See node_health_awaits_check(). */
 	bool status_dirty;
+	unsigned flags;             /* see node_health_set_flag() */
 	bool receives_alone;        /* responder_receives_alone(), as of the last tick */
 	bool partitioned;           /* node_health_may_be_partitioned(), as of the last tick */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
@@ -42,6 +40,8 @@ void node_health_init(struct node_health *n, struct plan_context *ctx,
 		      const struct random_source *random);
 void node_health_fini(struct node_health *n);
 
+/* Sets or clears a flag of this node's status. The next tick publishes the change. */
+void node_health_set_flag(struct node_health *n, enum node_flag flag, bool set);
 /* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
 /*

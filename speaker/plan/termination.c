@@ -55,7 +55,8 @@ bool termination_tick(struct termination *t, const struct plan_context *ctx, use
 	const struct node *node = cache_find(ctx->cache, API_NODE, NULL, ctx->opt->node_name);
 
 	/* A force-deleted pod disappears immediately. */
-	if (pod ? pod->obj.meta.deleting : node && node->ready)
+	t->pod_deleted = pod ? pod->obj.meta.deleting : node && node->ready;
+	if (t->pod_deleted)
 		decide(t, ctx, TERMINATION_RESTART, "the pod is being deleted", now);
 	/* The kubelet reports NotReady before it stops the pods for a graceful node shutdown. */
 	else if (now >= t->give_up_at && node && !node->ready)
@@ -77,8 +78,9 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 		return;
 	const struct pod *pod = plan_own_pod(ctx);
 
-	if (!*uid || *kube_meta_str(result->body, "deletionTimestamp") ||
-	    (pod && strcmp(uid, pod->obj.meta.uid) != 0))
+	t->pod_deleted = !*uid || *kube_meta_str(result->body, "deletionTimestamp") ||
+			 (pod && strcmp(uid, pod->obj.meta.uid) != 0);
+	if (t->pod_deleted)
 		decide(t, ctx, TERMINATION_RESTART, "the pod is being deleted", now);
 	else
 		decide(t, ctx, TERMINATION_SHUTDOWN, "the pod is not being deleted", now);

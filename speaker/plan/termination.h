@@ -20,6 +20,7 @@ enum termination_cause {
 /* Zero until termination_begin(). Times are monotonic. */
 struct termination {
 	enum termination_cause cause; /* Once known, the cause does not change. */
+	bool pod_deleted;             /* TERMINATION_RESTART rests on evidence. */
 	usec_t begun_at, decided_at;
 	usec_t give_up_at; /* when to stop waiting for the API server */
 	usec_t read_at;    /* when to read the pod again */

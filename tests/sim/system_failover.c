@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/members.h"
 
 #define SAMPLE  (50 * MS)
 #define GAP_MAX S /* A client repeats an ARP request or a SYN after this time. */
@@ -324,11 +323,18 @@ void application_down(struct trial *t)
 	expect_served(t, 30 * S);
 }
 
+struct member_list members_of(const struct trial *t, unsigned i, struct arena *a)
+{
+	_cleanup_(table_fini) struct table absences = {0};
+
+	return member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, &absences, a,
+				t->s.now);
+}
+
 unsigned bypassed_by(const struct trial *t, unsigned i)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct member_list list =
-		member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, a, t->s.now);
+	struct member_list list = members_of(t, i, a);
 	unsigned nodes = 0;
 
 	for (size_t k = 0; k < list.n; k++)

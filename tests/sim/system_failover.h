@@ -12,6 +12,7 @@
 #ifndef SIM_SYSTEM_FAILOVER_H
 #define SIM_SYSTEM_FAILOVER_H
 
+#include "speaker/dataplane/members.h"
 #include "tests/sim/system.h"
 
 #define BRIEFLY       (15 * S)
@@ -119,6 +120,8 @@ void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation);
 void speaker_replace_unready(struct trial *t);
 /* Makes all applications fail, and checks that nothing moves for 30 s. */
 void application_down(struct trial *t);
+/* Returns the other nodes as the data plane of node i sees them. Node i must have a speaker. */
+struct member_list members_of(const struct trial *t, unsigned i, struct arena *a);
 /* Returns the nodes whose endpoints the data plane of node i avoids. Node i must have a speaker. */
 unsigned bypassed_by(const struct trial *t, unsigned i);
 /* Returns the node that wins MetalLB's election for a VIP among all nodes. */

@@ -11,6 +11,7 @@
 #include <linux/netfilter/nfnetlink_conntrack.h>
 
 #include "speaker/dataplane/conntrack.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/speaker/dataplane/nft_summary.h"
 
 #define WEB   "'ports':[{'name':'web','port':80}]"
@@ -238,7 +239,8 @@ static void test_conntrack(void **state)
 		usec_t age;
 		bool deleted;
 	} cases[] = {
-		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, false, 0, true},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, false, 5 * USEC_PER_SEC, false},
+		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, false, PAUSE_GRACE, true},
 		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, true, 5 * USEC_PER_SEC, false},
 		{"192.0.2.1", "10.0.0.2", IPPROTO_UDP, true, PAUSE_GRACE, true},
 		{"192.0.2.1", "10.0.0.2", IPPROTO_TCP, false, 0, true},
@@ -360,14 +362,43 @@ static void test_cost_limits(void **state)
 	assert_int_equal(bypassed_at_costs((size_t[]){max, max, max, max, max - 1, 2, 0}), 0x37);
 }
 
+/* Returns when UDP flows leave the only dead endpoint, after a build at `now`. */
+static usec_t udp_moves_at(struct lab *lab, usec_t now, bool changed)
+{
+	build(lab, now);
+	assert_int_equal(table_count(&lab->bypass.stale), 1);
+	assert_int_equal(lab->bypass.stale_changed, changed);
+	return *(const usec_t *)table_next(&lab->bypass.stale, &(size_t){0})->value;
+}
+
+static void test_udp_flows_follow_the_cause(void **)
+{
+	_cleanup_(lab_fini) struct lab lab = {0};
+
+	lab_set(&lab, WEB, WEB, ALIVE "," DEAD);
+	lab.view.running = lab.view.dead;
+	assert_int_equal(udp_moves_at(&lab, 1, true), USEC_NEVER);
+	assert_int_equal(udp_moves_at(&lab, 2, false), USEC_NEVER);
+	lab.view.running.n = 0;
+	assert_int_equal(udp_moves_at(&lab, 3, true), 3 + PAUSE_GRACE);
+	lab.view.shut_down = lab.view.dead;
+	assert_int_equal(udp_moves_at(&lab, 4, true), 4);
+	assert_int_equal(udp_moves_at(&lab, 5, false), 4);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_selection),           cmocka_unit_test(test_contested_port),
-		cmocka_unit_test(test_source_ranges),       cmocka_unit_test(test_removal),
-		cmocka_unit_test(test_oversized_service),   cmocka_unit_test(test_oversized_slices),
-		cmocka_unit_test(test_source_range_counts), cmocka_unit_test(test_cost_limits),
+		cmocka_unit_test(test_selection),
+		cmocka_unit_test(test_contested_port),
+		cmocka_unit_test(test_source_ranges),
+		cmocka_unit_test(test_removal),
+		cmocka_unit_test(test_oversized_service),
+		cmocka_unit_test(test_oversized_slices),
+		cmocka_unit_test(test_source_range_counts),
+		cmocka_unit_test(test_cost_limits),
 		cmocka_unit_test(test_conntrack),
+		cmocka_unit_test(test_udp_flows_follow_the_cause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,10 +11,17 @@
 #include "tests/unit/support/helpers.h"
 
 static struct arena *arena;
+static struct table absences;
+
+static int teardown(void **)
+{
+	table_fini(&absences);
+	return 0;
+}
 
 static struct member_list members_at(const struct mesh *m, usec_t now)
 {
-	struct member_list list = member_list_read(m->nodes[0].health, arena, now);
+	struct member_list list = member_list_read(m->nodes[0].health, &absences, arena, now);
 
 	for (size_t i = 1; i < list.n; i++)
 		assert_true(strcmp(list.items[i - 1].name, list.items[i].name) < 0);
@@ -27,8 +34,34 @@ static size_t count_bypassed(const struct mesh *m)
 	size_t n = 0;
 
 	for (size_t i = 0; i < list.n; i++)
-		n += list.items[i].bypassed;
+		n += list.items[i].bypassed != BYPASS_NONE;
 	return n;
+}
+
+/* Returns why node 0 bypasses the only listed node. */
+static enum bypass_cause cause(const struct mesh *m)
+{
+	struct member_list list = members_at(m, m->now);
+
+	assert_in_range(list.n, 0, 1);
+	return list.n ? list.items[0].bypassed : BYPASS_NONE;
+}
+
+/* Runs the mesh for whole seconds, with the passes of the data plane. */
+static void run_passes(struct mesh *m, int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		members_at(m, m->now);
+		mesh_run(m, SEC);
+	}
+}
+
+/* Makes the speaker publish its last status, and exit. */
+static void stop_speaker(struct mesh *m, size_t node, enum node_phase phase, unsigned flags)
+{
+	health_set_status(m->nodes[node].health, (struct node_status){phase, 0, flags}, m->now);
+	mesh_run(m, 100 * MS);
+	m->nodes[node].stalled = true;
 }
 
 static void set_status(struct mesh *m, size_t node, unsigned faults, unsigned flags)
@@ -102,7 +135,8 @@ static void test_node_without_pod_network(void **state)
 	set_status(m, 1, FAULT_POD_NETWORK_V6, 0);
 	assert_int_equal(count_bypassed(m), 1);
 	/* The fault is known only while the node's speaker reports it. */
-	m->nodes[1].stalled = true;
+	health_set_status(m->nodes[1].health,
+			  (struct node_status){PHASE_NOT_READY, FAULT_POD_NETWORK_V6}, m->now);
 	mesh_run(m, 2 * SEC);
 	assert_int_equal(count_bypassed(m), 0);
 	mesh_free(m);
@@ -130,7 +164,78 @@ static void test_rebooted_node(void **state)
 	mesh_free(m);
 }
 
-/* The pods of a node still serve if only its speaker has stopped. */
+static void test_lost_speaker(void **)
+{
+	static const struct {
+		enum node_phase phase;
+		unsigned flags;
+		enum bypass_cause running, off; /* while the kernel replies, and afterward */
+	} cases[] = {
+		{PHASE_SHUTDOWN, FLAG_NODE_STOPPING, BYPASS_SHUTDOWN, BYPASS_SHUTDOWN},
+		/* The speaker got the signal, but no reply from the API server. */
+		{PHASE_READY, FLAG_NODE_STOPPING, BYPASS_NO_SPEAKER, BYPASS_UNREACHABLE},
+		{PHASE_NOT_READY, FLAG_NODE_STOPPING, BYPASS_NO_SPEAKER, BYPASS_UNREACHABLE},
+		/* The speaker was killed. */
+		{PHASE_READY, 0, BYPASS_NO_SPEAKER, BYPASS_UNREACHABLE},
+		/* Its pod was deleted: an upgrade, a nodeSelector, an uninstall. */
+		{PHASE_NOT_READY, 0, BYPASS_NONE, BYPASS_UNREACHABLE},
+		{PHASE_SHUTDOWN, 0, BYPASS_NONE, BYPASS_UNREACHABLE},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct mesh *m = mesh_new(3, 3, 4);
+
+		stop_speaker(m, 1, cases[i].phase, cases[i].flags);
+		assert_int_equal(cause(m), cases[i].flags ? cases[i].running : BYPASS_NONE);
+		run_passes(m, 1);
+		assert_int_equal(cause(m), cases[i].running);
+		run_passes(m, 118);
+		assert_int_equal(cause(m), cases[i].running);
+		run_passes(m, 2);
+		assert_int_equal(cause(m), BYPASS_NONE);
+		run_passes(m, 30);
+		assert_int_equal(cause(m), BYPASS_NONE);
+		m->nodes[1].off = true;
+		run_passes(m, 2);
+		assert_int_equal(cause(m), cases[i].off);
+		mesh_restart(m, 1);
+		m->nodes[1].off = m->nodes[1].stalled = false;
+		set_status(m, 1, 0, 0);
+		assert_int_equal(cause(m), BYPASS_NONE);
+		mesh_free(m);
+	}
+}
+
+/* If the speakers crash everywhere, the last one must not send all traffic to its own node. */
+static void test_most_speakers_lost(void **)
+{
+	struct mesh *m = mesh_new(5, 5, 4);
+
+	for (size_t i = 1; i < 5; i++) {
+		m->nodes[i].stalled = true;
+		run_passes(m, 2);
+		assert_int_equal(count_bypassed(m), i <= 2 ? i : 0);
+	}
+	mesh_free(m);
+}
+
+/* The endpoints on a deleted Node can outlast its speaker's pod. */
+static void test_removed_node(void **)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+
+	m->nodes[1].stalled = true;
+	run_passes(m, MESH_GRACE / SEC + 2);
+	assert_int_equal(cause(m), BYPASS_NO_SPEAKER);
+	health_set_members(m->nodes[0].health, NULL, 0, m->now);
+	assert_int_equal(health_peer_count(m->nodes[0].health), 0);
+	assert_int_equal(members_at(m, m->now + 10 * SEC - 1).items[0].bypassed, BYPASS_NO_SPEAKER);
+	assert_int_equal(members_at(m, m->now + 10 * SEC).n, 0);
+	assert_int_equal(table_count(&absences), 0);
+	mesh_free(m);
+}
+
+/* The flow forwarding rules outlast their speaker. */
 static void test_stopped_speaker(void **state)
 {
 	struct mesh *m = mesh_new(3, 3, 4);
@@ -138,7 +243,7 @@ static void test_stopped_speaker(void **state)
 	(void)state;
 	set_status(m, 1, 0, FLAG_FLOW_FORWARDING);
 	assert_int_equal(members_at(m, m->now + 1000 * SEC).n, 1);
-	m->nodes[1].stalled = true;
+	stop_speaker(m, 1, PHASE_NOT_READY, FLAG_FLOW_FORWARDING);
 	mesh_run(m, MESH_GRACE + 5 * SEC);
 	const struct health_node *peer = mesh_view(m, 0, 1);
 
@@ -169,6 +274,12 @@ static void test_down_node_may_be_paused(void **state)
 	assert_false(members_at(m, m->now + 2 * SEC).paused_until);
 	m->nodes[1].off = false;
 	mesh_run(m, 20 * MS);
+	assert_false(members_at(m, m->now).paused_until);
+
+	stop_speaker(m, 1, PHASE_SHUTDOWN, FLAG_FLOW_FORWARDING | FLAG_NODE_STOPPING);
+	m->nodes[1].off = true;
+	mesh_run(m, 2 * SEC);
+	assert_int_equal(mesh_view(m, 0, 1)->state, NODE_DOWN);
 	assert_false(members_at(m, m->now).paused_until);
 	mesh_free(m);
 }
@@ -277,17 +388,20 @@ static void test_complete(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_quorum),
-		cmocka_unit_test(test_own_faults),
-		cmocka_unit_test(test_isolated_node),
-		cmocka_unit_test(test_stopped_speaker),
-		cmocka_unit_test(test_down_node_may_be_paused),
-		cmocka_unit_test(test_node_without_pod_network),
-		cmocka_unit_test(test_rebooted_node),
-		cmocka_unit_test(test_macs),
-		cmocka_unit_test(test_own_path),
-		cmocka_unit_test(test_order),
-		cmocka_unit_test(test_complete),
+		cmocka_unit_test_teardown(test_quorum, teardown),
+		cmocka_unit_test_teardown(test_own_faults, teardown),
+		cmocka_unit_test_teardown(test_isolated_node, teardown),
+		cmocka_unit_test_teardown(test_lost_speaker, teardown),
+		cmocka_unit_test_teardown(test_most_speakers_lost, teardown),
+		cmocka_unit_test_teardown(test_removed_node, teardown),
+		cmocka_unit_test_teardown(test_stopped_speaker, teardown),
+		cmocka_unit_test_teardown(test_down_node_may_be_paused, teardown),
+		cmocka_unit_test_teardown(test_node_without_pod_network, teardown),
+		cmocka_unit_test_teardown(test_rebooted_node, teardown),
+		cmocka_unit_test_teardown(test_macs, teardown),
+		cmocka_unit_test_teardown(test_own_path, teardown),
+		cmocka_unit_test_teardown(test_order, teardown),
+		cmocka_unit_test_teardown(test_complete, teardown),
 	};
 
 	arena = arena_new();

@@ -181,7 +181,7 @@ static void test_sweep(void **state)
 	install(&bypass_table, bypass_build(&b, &f.view, 1));
 	EXPECT("UDP client:1000 > pod2:80 via router", UDP, CLIENT, 1000, VIP, 80);
 
-	/* A flow that was getting replies stays for as long as the node may only be paused. */
+	/* A UDP flow, with or without replies, stays for as long as the node may only be paused. */
 	table_for_each (&b.stale, e)
 		*(usec_t *)e->value = USEC_NEVER;
 	sweep_request(sweep);
@@ -189,15 +189,15 @@ static void test_sweep(void **state)
 	EXPECT("UDP client:999 > pod2:80 via router", UDP, CLIENT, 999, VIP, 80);
 	EXPECT("ACK client:1000 > pod2:80 via router", ACK, CLIENT, 1000, VIP, 80);
 	EXPECT("SYN node:* > pod1:8080 via router", SYN, CLIENT, 1001, VIP, 80);
-	for (uint16_t port = 1000; port < 1300; port++)
-		EXPECT("UDP node:* > pod1:8080 via router", UDP, CLIENT, port, VIP, 80);
+	EXPECT("UDP client:1000 > pod2:80 via router", UDP, CLIENT, 1000, VIP, 80);
 
 	/* The grace ends after the requested pass, and causes a second one. */
 	table_for_each (&b.stale, e)
 		*(usec_t *)e->value = clock_now() + USEC_PER_SEC / 4;
 	sweep_request(sweep);
 	ev_run(loop, 0);
-	EXPECT("UDP node:* > pod1:8080 via router", UDP, CLIENT, 999, VIP, 80);
+	for (uint16_t port = 999; port < 1300; port++)
+		EXPECT("UDP node:* > pod1:8080 via router", UDP, CLIENT, port, VIP, 80);
 	EXPECT("ACK client:1000 > pod2:80 via router", ACK, CLIENT, 1000, VIP, 80);
 	sweep_free(sweep);
 	ev_loop_destroy(loop);

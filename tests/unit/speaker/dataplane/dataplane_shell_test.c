@@ -79,9 +79,9 @@ int __wrap_nfnetlink_send(struct nfnetlink *nl, const struct buf *requests)
 	return __real_nfnetlink_send(nl, requests);
 }
 
-struct member_list __wrap_member_list_read(const struct health *h, struct arena *a, usec_t at)
+struct member_list __wrap_member_list_read(const struct health *, struct table *, struct arena *,
+					   usec_t)
 {
-	(void)h, (void)a, (void)at;
 	return (struct member_list){&lab.other, 1, .complete = !lab.other_is_unknown};
 }
 
@@ -493,7 +493,7 @@ static void test_bypass(void **state)
 	const struct packet syn = {SYN, CLIENT, 1000, VIP, 80};
 
 	assert_string_equal(wire_send(syn), "SYN client:1000 > pod2:80 via router");
-	lab.other.bypassed = true;
+	lab.other.bypassed = BYPASS_UNREACHABLE;
 	run_after(0);
 	expect_metric("bypass_ports 1");
 	/* A retransmission selects a new endpoint once the conntrack entry has been deleted. */
@@ -534,7 +534,7 @@ static void start_default(void)
 
 static void set_dead(bool dead)
 {
-	lab.other.bypassed = dead;
+	lab.other.bypassed = dead ? BYPASS_UNREACHABLE : BYPASS_NONE;
 	run_after(0);
 	run_after(0); /* After an idle period, the first pass only asks for a poll. */
 }
@@ -590,7 +590,7 @@ static void test_default_bypass_stays_off(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		shell(cases[i].change);
 		shared->now += 2 * S;
-		lab.other.bypassed = true;
+		lab.other.bypassed = BYPASS_UNREACHABLE;
 		for (int pass = 0; pass < 2; pass++) {
 			run_after(0);
 			expect_output(TABLES, true, "tables:\n");

@@ -197,6 +197,7 @@ static void test_status_records(void **state)
 		{{PHASE_READY, 0, FLAG_NO_NETWORK}, "01 0000 0002"},
 		{{PHASE_READY, 0, FLAG_FLOW_FORWARDING}, "01 0000 0004"},
 		{{PHASE_SHUTDOWN}, "02 0000 0000"},
+		{{PHASE_SHUTDOWN, 0, FLAG_NODE_STOPPING}, "02 0000 0008"},
 	};
 	struct mesh *m = mesh_new(2, 2, 4);
 	const struct health_node *node = mesh_view(m, 1, 0);

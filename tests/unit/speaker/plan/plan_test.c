@@ -370,6 +370,37 @@ static void test_termination_without_response(void **ctx)
 	}
 }
 
+static bool says_node_stops(const struct lab *lab)
+{
+	return health_self(plan_context(lab->plan)->health)->status.flags & FLAG_NODE_STOPPING;
+}
+
+/* The peers avoid this node's pods from the signal on, unless the speaker's pod is deleted. */
+static void test_node_stopping_flag(void **)
+{
+	static const struct {
+		const char *cached, *read; /* `read` is NULL if the API server does not reply. */
+		bool at_first, finally;
+	} cases[] = {
+		{POD_RUNNING, POD_RUNNING, true, true},
+		{POD_RUNNING, NULL, true, true},
+		{POD_RUNNING, POD_DELETED, true, false},
+		{POD_DELETED, NULL, false, false},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_terminated(cases[i].cached, OWN_NODE("True"));
+
+		assert_int_equal(says_node_stops(lab), cases[i].at_first);
+		if (cases[i].read)
+			pod_respond(lab, 200, cases[i].read);
+		else
+			run(lab, 11 * S);
+		assert_int_equal(says_node_stops(lab), cases[i].finally);
+		lab_free(lab);
+	}
+}
+
 /* The watch delivers nothing, and the API server takes 3 s to reply. */
 static void test_termination_with_slow_response(void **ctx)
 {
@@ -1410,6 +1441,7 @@ int main(void)
 		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_termination_without_response),
 		cmocka_unit_test(test_termination_with_slow_response),
+		cmocka_unit_test(test_node_stopping_flag),
 		cmocka_unit_test(test_termination_with_watch_event),
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
