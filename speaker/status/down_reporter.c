@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/down_reporter.h"
 
+#include <sys/param.h>
+
 #include "metallb/down_report.h"
 #include "metallb/json.h"
 #include "metallb/strs.h"
@@ -49,9 +51,9 @@ static bool is_pod_ip(const struct cache *cache, const struct health_node *peer)
 }
 
 /*
- * Evaluates a peer once per outage. Only a speaker that fell silent while it was ready is evidence
- * of a dead node: where ICMP is blocked, a peer is also Down during an orderly restart, and if its
- * ports have never been open.
+ * Evaluates a peer once per outage. Only a speaker that fell silent while it was ready, or while
+ * its node was stopping, is evidence of a dead node: where ICMP is blocked, a peer is also Down
+ * while its pod is replaced, and if its ports have never been open.
  */
 static const struct outage *outage_of(struct down_reporter *r, const struct health_node *peer,
 				      usec_t wall_offset)
@@ -61,7 +63,8 @@ static const struct outage *outage_of(struct down_reporter *r, const struct heal
 	if (o->since == peer->since)
 		return o;
 	*o = (struct outage){.since = peer->since, .addr = peer->addr};
-	if (peer->status.phase == PHASE_READY && is_pod_ip(r->cache, peer))
+	if ((peer->status.phase == PHASE_READY || peer->status.flags & FLAG_NODE_STOPPING) &&
+	    is_pod_ip(r->cache, peer))
 		clock_format_rfc3339_micro(peer->since + wall_offset, o->time);
 	return o;
 }
@@ -87,22 +90,29 @@ bool down_reporter_update(struct down_reporter *r, usec_t now, usec_t wall)
 	_cleanup_(json_putp) json_object *nodes = json_new("{}");
 	_cleanup_(buf_fini) struct buf text = {0};
 	const struct health_node *peer;
+	usec_t publish_at = now + r->delay;
 
 	if (health_state_count(r->health, NODE_DOWN) == 0)
 		table_fini(&r->outages);
 	/* A node's reporters are its predecessors in the heartbeat ring. */
 	for (size_t pos = 0;
-	     pos < DOWN_REPORTERS_MAX && (peer = health_next_peer(r->health, &pos));)
-		if (peer->state == NODE_DOWN)
-			json_set(nodes, "{%s?:%s}", peer->name,
-				 outage_of(r, peer, wall - now)->time);
+	     pos < DOWN_REPORTERS_MAX && (peer = health_next_peer(r->health, &pos));) {
+		const char *time =
+			peer->state == NODE_DOWN ? outage_of(r, peer, wall - now)->time : "";
+
+		if (!*time)
+			continue;
+		json_set(nodes, "{%s:%s}", peer->name, time);
+		/* Other controllers act irreversibly on a mark, so a pause must cause none. */
+		publish_at = MAX(publish_at, node_paused_until(peer));
+	}
 	if (json_object_object_length(nodes) > 0 && !has_too_many_silent_peers(r->health))
 		json_write(&text, "%p", json_object_get(nodes));
 	if (strcmp(buf_str(&text), r->report) == 0)
 		return false;
 	free(r->report);
 	r->report = xstrdup(buf_str(&text));
-	r->publish_at = now + r->delay;
+	r->publish_at = publish_at;
 	return true;
 }
 

@@ -28,9 +28,9 @@ enum { POD_ALL, POD_NEXT, POD_PREVIOUS, POD_ALONE, PODS };
 
 /* clang-format off */
 enum fault {
-	POWER_LOSS, ISOLATION, ISOLATION_WITH_API,
+	SHUTDOWN, POWER_LOSS, ISOLATION, ISOLATION_WITH_API,
 	/* The remaining faults must not cause any write to a pod. */
-	TOO_MANY_OFF, LARGE_PARTITION, SPEAKER_CRASH, SPEAKER_RESTART,
+	TOO_MANY_OFF, LARGE_PARTITION, SPEAKER_CRASH, SPEAKER_RESTART, PAUSE,
 	CRASH_WITHOUT_ICMP, CLOSED_PORTS, BROKEN_PAIR, PACKET_LOSS, FAULTS
 };
 /* clang-format on */
@@ -341,7 +341,13 @@ static void inject(struct sim *s, size_t i)
 
 	s->nodes[i].faulty = true;
 	s->nodes[i].no_api = f == ISOLATION || (f == LARGE_PARTITION && pick(s, 2));
-	m->off = f == POWER_LOSS || f == TOO_MANY_OFF;
+	if (f == SHUTDOWN) {
+		health_set_status(m->health,
+				  (struct node_status){PHASE_SHUTDOWN, 0, FLAG_NODE_STOPPING},
+				  s->mesh->now);
+		mesh_run(s->mesh, 100 * MS);
+	}
+	m->off = f == SHUTDOWN || f == POWER_LOSS || f == TOO_MANY_OFF || f == PAUSE;
 	m->partition = f == ISOLATION || f == ISOLATION_WITH_API || f == LARGE_PARTITION;
 	m->udp_closed = m->gossip_closed = m->no_ethernet = f == CLOSED_PORTS;
 	m->stalled = f == SPEAKER_CRASH || f == CRASH_WITHOUT_ICMP;
@@ -366,6 +372,8 @@ static void heal(struct sim *s)
 		m->partition = 0;
 		m->cut_from = NULL;
 		s->nodes[i].no_api = false;
+		if (s->fault == PAUSE)
+			m->off = false;
 		if (m->off || m->stalled)
 			speaker_restart(s, i);
 	}
@@ -391,7 +399,12 @@ static void episode(struct sim *s)
 		count += pick(s, limit);
 	for (size_t k = 0; k < count; k++)
 		inject(s, (first + k) % s->n);
-	run(s, REACTION_MAX);
+	if (s->fault == PAUSE) {
+		run(s, 5 * SEC);
+		heal(s);
+		return;
+	}
+	run(s, REACTION_MAX + (s->fault == SHUTDOWN ? 0 : PAUSE_GRACE));
 	bool has_operator = has_api(s, s->replicas[0].node) || has_api(s, s->replicas[1].node);
 
 	if (s->fault <= ISOLATION && s->n > 2 && has_operator) {
