@@ -6,6 +6,7 @@
  *	misdirected	segments of a connection that this node does not track
  *	sources		skips clients outside the source ranges; see sources.h
  *	flood		sends a query to every peer
+ *	limited		passes a segment beyond the rate limits to kube-proxy
  *	unclaimed	passes a segment that no peer has claimed to kube-proxy
  *	marked		all copies; replies to a query with a denial if the connection is unknown
  *	tracked		copies of a connection that this node tracks
@@ -117,6 +118,16 @@ static void add_unclaimed(struct nft *n, const struct dataplane_view *v)
 	nft_rule_end_with(n, NF_ACCEPT, NULL);
 }
 
+static void add_limited(struct nft *n)
+{
+	nft_rule_begin(n, "limited");
+	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
+	nft_rule_end_with(n, NFT_JUMP, "unclaimed");
+
+	nft_rule_begin(n, "limited");
+	nft_rule_end_with(n, NF_DROP, NULL);
+}
+
 /* Adds the rules that end the search for a connection's node. */
 static void add_give_up(struct nft *n, const struct dataplane_view *v)
 {
@@ -166,6 +177,10 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_rule_begin(n, "misdirected");
 	flow_match_flag(n, FLAG_SYN);
 	nft_rule_end_with(n, NFT_RETURN, NULL);
+
+	nft_rule_begin(n, "misdirected");
+	mark_match_ttl(n);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6 ? 1 : 0], "misdirected");
 
 	add_give_up(n, v);
@@ -193,14 +208,12 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, flow_layout(n)->destination, flow_layout(n)->len,
 		    ADDRESS);
 	nft_meter_over(n, "flood-rates", ADDRESS, rate, FLOOD_RATE_MS);
-	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
-	nft_rule_end_with(n, NF_DROP, NULL);
+	nft_rule_end_with(n, NFT_GOTO, "limited");
 
 	rate *= TOTAL_RATE_FACTOR;
 	nft_rule_begin(n, "flood");
 	nft_limit_over(n, rate, rate);
-	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
-	nft_rule_end_with(n, NF_DROP, NULL);
+	nft_rule_end_with(n, NFT_GOTO, "limited");
 
 	nft_rule_begin(n, "flood");
 	nft_count(n, flow_counter_names[FLOW_FLOODED]);
@@ -214,6 +227,9 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 		   2 * reply_timeout_ms(v) + CLIENT_RTO_MAX_MS);
 	nft_rule_end(n);
 
+	nft_rule_begin(n, "flood");
+	mark_set_ttl(n);
+	nft_rule_end(n);
 	for (size_t i = 0; i < v->n_peers; i++) {
 		if (!flow_is_reachable(n, &v->peers[i]))
 			continue;
@@ -256,8 +272,8 @@ static void add_port_inversion(struct nft *n, const char *chain, int32_t priorit
 
 static void add_rules(struct nft *n, const struct dataplane_view *v)
 {
-	static const char *const chains[] = {"misdirected", "flood", "unclaimed", "marked",
-					     "too-big"};
+	static const char *const chains[] = {"misdirected", "flood",  "limited",
+					     "unclaimed",   "marked", "too-big"};
 
 	add_sets(n);
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
@@ -272,6 +288,7 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 	add_prerouting(n);
 	add_misdirected(n, v);
 	add_flood(n, v);
+	add_limited(n);
 	add_unclaimed(n, v);
 	flow_add_copies(n, v);
 	flow_add_too_big(n, v);

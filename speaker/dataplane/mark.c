@@ -6,6 +6,7 @@
 #define SCRATCH        NFT_REG32_14
 #define URGENT_POINTER 18 /* offset in the TCP header */
 #define ERROR_MARK     4  /* offset in the ICMP header */
+#define FLOODED_TTL    0xcf
 
 static const uint8_t mark_bits[2] = {0xc0, 0x00}, pointer_bits[2] = {0x3f, 0xff};
 
@@ -44,6 +45,22 @@ void mark_send_copy(struct nft *n, enum mark mark, uint32_t address)
 	rewrite(n, pointer_bits, mark);
 	mark_match(n, true, mark);
 	nft_dup(n, address);
+}
+
+void mark_set_ttl(struct nft *n)
+{
+	nft_value(n, SCRATCH, (const uint8_t[]){FLOODED_TTL, IPPROTO_TCP},
+		  n->family == NFPROTO_IPV4 ? 2 : 1);
+	nft_ttl_set(n, SCRATCH);
+}
+
+void mark_match_ttl(struct nft *n)
+{
+	static const uint8_t high_bits = 0xf0, zero;
+
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, NFT_TTL_OFFSET(n), 1, SCRATCH);
+	nft_bitwise(n, SCRATCH, &high_bits, &zero, 1);
+	nft_cmp(n, true, SCRATCH, &(uint8_t){FLOODED_TTL & high_bits}, 1);
 }
 
 void mark_add_clamp_rule(struct nft *n, const char *chain)

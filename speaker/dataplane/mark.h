@@ -35,6 +35,14 @@ void mark_remove(struct nft *n, enum mark mark);
 void mark_send_copy(struct nft *n, enum mark mark, uint32_t address);
 
 /*
+ * A firewall can clear the urgent pointer, so a flooded segment gets a second mark: a TTL or hop
+ * limit that a client's packet has only after 48 hops.
+ */
+void mark_set_ttl(struct nft *n);
+/* Continues the rule only if the segment has that TTL, or has lost up to 15 of it. */
+void mark_match_ttl(struct nft *n);
+
+/*
  * Appends a rule to `chain` that limits a client's urgent pointer to 16383, so that a peer cannot
  * mistake it for a mark. The new rule must precede every rule that passes client traffic to a peer.
  * A clamped pointer still points beyond its segment, and later segments advance it to the exact

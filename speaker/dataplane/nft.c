@@ -467,6 +467,14 @@ void nft_destination_set(struct nft *n, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR);
 }
 
+void nft_ttl_set(struct nft *n, uint32_t reg)
+{
+	bool v4 = n->family == NFPROTO_IPV4;
+
+	payload_set(n, NFT_PAYLOAD_NETWORK_HEADER, NFT_TTL_OFFSET(n), v4 ? 2 : 1, reg,
+		    v4 ? IPV4_CHECKSUM : 0);
+}
+
 void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark)
 {
 	nft_meta(n, NFT_META_MARK, NFT_REG32_00);

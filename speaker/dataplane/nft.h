@@ -148,6 +148,9 @@ void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg)
 void nft_icmp_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
 /* Writes the destination IP, and updates the checksums that cover it. */
 void nft_destination_set(struct nft *n, uint32_t reg);
+#define NFT_TTL_OFFSET(n) ((n)->family == NFPROTO_IPV4 ? 8u : 7u) /* in the IP header */
+/* Writes IPv6's hop limit, or IPv4's TTL and protocol, because its checksum covers whole words. */
+void nft_ttl_set(struct nft *n, uint32_t reg);
 /* Sets the bits `mask` of the packet mark to `mark`. Overwrites NFT_REG32_00. */
 void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark);
 /* Sets the conntrack data `key` from register `reg`. */

@@ -41,7 +41,7 @@ enum flow_counter {
 	FLOW_ACCEPTED,     /* from a peer, tracked here */
 	FLOW_UNKNOWN,      /* from a peer, not tracked here */
 	FLOW_RESET,        /* no node claims the connection, so kube-proxy gets the segment */
-	FLOW_RATE_LIMITED, /* dropped by the rate limit */
+	FLOW_RATE_LIMITED, /* not copied, because of the rate limit */
 	FLOW_UNTRACKED,    /* exempt from conntrack, which rules out flow forwarding */
 	FLOW_COUNTERS
 };

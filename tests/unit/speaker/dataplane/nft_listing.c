@@ -65,6 +65,9 @@ static const char *header_field(struct listing *l, uint32_t base, uint32_t offse
 	static const char *const names[][2] = {
 		{"@ll,6,6", "ether saddr"},
 		{"@nh,6,2", "ip frag-off"},
+		{"@nh,8,1", "ip ttl"},
+		{"@nh,8,2", "ip ttl and protocol"},
+		{"@nh,7,1", "ip6 hoplimit"},
 		{"@nh,12,4", "ip saddr"},
 		{"@nh,16,4", "ip daddr"},
 		{"@nh,6,1", "ip6 nexthdr"},
