@@ -219,6 +219,17 @@ class Node:
     def rejoin(self):
         self.cluster.lan.port_block(self.port, False)
 
+    @contextlib.contextmanager
+    def paused(self):
+        """Simulates a hypervisor's pause during the block: no process runs, and no frame passes."""
+        self.freeze()
+        self.isolate()
+        try:
+            yield
+        finally:
+            self.rejoin()
+            self.thaw()
+
     def leave_subnet(self, gateway):
         """Moves the node to its own subnet. Other nodes and their pods are reachable only through `gateway`."""
         plan, lan = self.cluster.plan, self.cluster.lan

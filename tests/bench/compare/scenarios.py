@@ -105,11 +105,8 @@ def pause(system, size):
     """The connections that break when the VIP's owner pauses for 2 s, like a virtual machine: no process runs and no frame passes."""
     with _web_on_each_node(system, size) as (lab, vip, owner):
         with _connections(lab, vip) as streams:
-            owner.freeze()
-            owner.isolate()
-            time.sleep(2)
-            owner.rejoin()
-            owner.thaw()
+            with owner.paused():
+                time.sleep(2)
             time.sleep(size.settle_s / 3)  # The VIP could still move, or move back.
         return {"pause_broken": len(streams.broken)}
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""With default settings, the speakers run only the bypass. node1 owns the VIPs, and node3 fails."""
+"""The bypass with default settings. node1 owns the VIPs, and node3 fails."""
 
 import contextlib
 import subprocess
@@ -7,35 +7,22 @@ import time
 
 import pytest
 
-from tests.cluster import Cluster, traffic
+from tests.cluster import traffic
 from tests.cluster.images import plugin_path
-from tests.e2e.data_plane.dataplane import backends, bypasses, pings
+from tests.e2e.data_plane.dataplane import bypasses, pings
+from tests.e2e.data_plane.defaults import OneWayFlows, create_lab, expose, wait_no_rules
 from tests.e2e.data_plane.spread import UdpFlows, pod_nodes
 from tests.e2e.install.metallb_resource import conditions
-from tests.e2e.lab import SYSTEM, Lab, install
+from tests.e2e.lab import SYSTEM
 
 TIMEOUT = 60
 
 
 @pytest.fixture(name="lab", scope="module")
 def _lab():
-    with Cluster(nodes=3, faults=False) as cluster:
-        install(cluster)
-        lab = Lab(cluster)
-        lab.pool()
-        lab.l2(nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": cluster.nodes[0].name}}])
-        lab.backend("web", replicas=3, anti_affinity=True)
-        ports = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
-        lab.service("web", ports=ports, ipFamilyPolicy="RequireDualStack")
-        lab.vips, lab.pods = lab.wait_addresses("web", 2), pod_nodes(lab)
-        for vip in lab.vips:
-            lab.wait_served(vip, TIMEOUT)
-            lab.wait(lambda vip=vip: backends(cluster.client(), vip) == set(lab.pods), TIMEOUT, "replies from all pods")
+    with create_lab(owner="node1") as lab:
+        lab.vips, lab.pods = expose(lab), pod_nodes(lab)
         yield lab
-
-
-def wait_no_rules(lab):
-    lab.wait(lambda: not any("metallb" in node.ns.run(["nft", "list", "tables"]).stdout for node in lab.cluster.nodes), TIMEOUT, "no rules")
 
 
 def test_healthy_cluster_has_no_rules(lab):
@@ -45,8 +32,9 @@ def test_healthy_cluster_has_no_rules(lab):
 
 def test_short_pause_moves_no_udp_flow(lab):
     owner, _, paused = lab.cluster.nodes
-    with contextlib.closing(UdpFlows(lab.cluster.client(), lab.vips[0], 40)) as flows:
-        before = flows.pods()
+    with contextlib.closing(UdpFlows(lab.cluster.client(), lab.vips[0], 40)) as flows, OneWayFlows(lab, lab.vips[0]) as one_way:
+        before, before_one_way = flows.pods(), one_way.nodes()
+        assert paused.name in before_one_way
         assert paused.name in {lab.pods[pod] for pod in before}
         paused.isolate()
         try:
@@ -55,7 +43,7 @@ def test_short_pause_moves_no_udp_flow(lab):
         finally:
             paused.rejoin()
         wait_no_rules(lab)
-        assert flows.pods() == before
+        assert (flows.pods(), one_way.nodes()) == (before, before_one_way)
 
 
 def test_unavailability_is_no_fault(lab):
