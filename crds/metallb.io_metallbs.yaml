@@ -137,7 +137,9 @@ spec:
                     type: boolean
                   keepConnections:
                     description: >-
-                      Open TCP connections survive when a VIP moves between running nodes. Requires enabled to be true.
+                      If unset, open TCP connections to a layer 2 VIP survive a pause of its node and a rollout, where
+                      the nodes support that. If true, they survive every move between running nodes, which requires
+                      enabled to be true. If false, every move resets them.
                     type: boolean
               loadBalancerClass:
                 description: >-

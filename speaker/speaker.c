@@ -363,6 +363,11 @@ static void on_problem(void *user)
 	speaker_state_write(user);
 }
 
+static void on_plan_input(void *user)
+{
+	step_request(user);
+}
+
 static void on_probe(void *user, const struct responder_probe *result)
 {
 	struct speaker *s = user;
@@ -640,9 +645,9 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 	speaker_setup_config_state(s);
 	setup_engines(s, exclude);
 	setup_plan(s);
-	s->dataplane =
-		dataplane_new(loop, &(struct dataplane_options){opt, s->plan, s->links, on_problem,
-								s, helper_data_plane_channel()});
+	s->dataplane = dataplane_new(
+		loop, &(struct dataplane_options){opt, s->plan, s->links, on_problem, s,
+						  helper_data_plane_channel(), on_plan_input});
 	if (!setup_network(s, err)) {
 		speaker_free(s);
 		return false;

@@ -45,7 +45,8 @@ static const struct shape frrk8s_shape = SHAPE(frrk8s_fields, struct metallb);
 
 static const struct field data_plane_fields[] = {
 	{"enabled", FT_BOOL, 0, MLB(data_plane), .present = MLB(has_data_plane)},
-	{"keepConnections", FT_BOOL, 0, MLB(keep_connections)},
+	{"keepConnections", FT_BOOL, 0, MLB(keep_connections),
+	 .present = MLB(has_keep_connections)},
 };
 static const struct shape data_plane_shape = SHAPE(data_plane_fields, struct metallb);
 

@@ -174,8 +174,8 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 		add_arg(args, "data-plane", "true");
 	if (!m->has_data_plane)
 		add_arg(args, "default-bypass", "true");
-	if (m->keep_connections)
-		add_arg(args, "keep-connections", "true");
+	if (m->has_keep_connections)
+		add_arg(args, "keep-connections", m->keep_connections ? "true" : "false");
 	add_settings(args, m);
 	add_arg(args, "tls-min-version", env->tls_min_version);
 	add_arg(args, "tls-cipher-suites", env->tls_cipher_suites);

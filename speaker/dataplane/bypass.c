@@ -125,8 +125,7 @@ static void select_port(struct selection *s, const struct candidate *c,
 			const struct service_port *port)
 {
 	struct bypass *b = s->next;
-	struct bypass_port p = {c->vip, key_of_port(&c->vip->ip, port), .until = USEC_NEVER,
-				.ip = c->vip->ip};
+	struct bypass_port p = {c->vip, key_of_port(&c->vip->ip, port), .until = USEC_NEVER};
 	const struct bypass_port *before = table_find_n(&s->previous->ports, p.key.b, p.key.len);
 
 	/* If two Services claim a port, the source ranges that kube-proxy applies are unknown. */
@@ -218,15 +217,6 @@ struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, u
 	select_all(&(struct selection){b, &previous, v, .now = now}, v);
 	b->n_bypassed = table_count(&b->ports);
 	return bypass_rules_build(b, v->ipvs);
-}
-
-bool bypass_has_any(const struct bypass *b, const struct table *ips)
-{
-	table_for_each (&b->ports, e)
-		if (table_find_n(ips, &((const struct bypass_port *)e->value)->ip,
-				 sizeof(struct ip)))
-			return true;
-	return false;
 }
 
 void bypass_fini(struct bypass *b)

@@ -36,7 +36,5 @@ struct bypass {
 /* Returns a ruleset that the caller owns, or NULL if no port is bypassed. */
 struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, usec_t now);
 void bypass_fini(struct bypass *b);
-/* Reports whether a bypassed VIP is in the set `ips`, whose keys are of type struct ip. */
-bool bypass_has_any(const struct bypass *b, const struct table *ips);
 
 #endif

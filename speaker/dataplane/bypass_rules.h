@@ -12,7 +12,6 @@ struct bypass_port {
 	struct set_key *targets; /* IP . port */
 	uint32_t n_targets;
 	usec_t until; /* USEC_NEVER while a dead endpoint is listed as ready */
-	struct ip ip;
 };
 
 /* Returns a ruleset that the caller owns, or NULL if `b` has no ports. */

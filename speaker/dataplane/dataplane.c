@@ -22,6 +22,7 @@
 #include "speaker/health/checks.h"
 #include "speaker/helper/channel.h"
 #include "speaker/helper/client.h"
+#include "speaker/plan/forwarding.h"
 
 #define STALL_TIMEOUT   (10 * USEC_PER_SEC) /* until a missing reply is reported */
 #define METRICS_WAIT_MS 20
@@ -159,16 +160,32 @@ static void become_idle(struct dataplane *d)
 	loop_timer_at(d->loop, &d->timer, d->features.due);
 }
 
-static void pass_end(struct dataplane *d)
+/* Tells the plan, and thus the peers, what this node's flow forwarding can do. */
+static void flows_publish(struct dataplane *d, bool has_planned)
 {
 	const struct table_status *flows = &d->status.tables[FEATURE_FLOWS];
+	bool current = flows->synced && flows->installed && !d->features.items[FEATURE_FLOWS].dirty;
+
+	if (d->features.flows != FLOWS_ON_DEMAND) {
+		if (has_planned && flows->synced)
+			plan_set_flag(d->o.plan, FLAG_FLOW_FORWARDING, flows->installed);
+		return;
+	}
+	plan_set_flag(d->o.plan, FLAG_FORWARDS_ON_DEMAND,
+		      features_can_forward_on_demand(&d->features));
+	if (forwarding_installed(plan_context(d->o.plan)->forwarding, current) &&
+	    d->o.on_plan_input)
+		d->o.on_plan_input(d->o.user);
+}
+
+static void pass_end(struct dataplane *d)
+{
+	bool has_planned = plan_stats(d->o.plan).first_pass_done;
 
 	plan_set_return_rules(d->o.plan, !features_is_lost(&d->features, FEATURE_RETURN));
-	if (plan_stats(d->o.plan).first_pass_done) {
-		if (flows->synced)
-			plan_set_flow_forwarding(d->o.plan, flows->installed);
+	flows_publish(d, has_planned);
+	if (has_planned)
 		report(d);
-	}
 	features_end_pass(&d->features, d->pass_start, clock_now());
 	become_idle(d);
 }
@@ -202,12 +219,14 @@ static bool remove_failed(struct dataplane *d, usec_t now)
 static void add_nodes(struct dataplane *d, struct dataplane_view *v,
 		      const struct view_sources *from, struct arena *a)
 {
-	if (!d->pods_read && d->features.mode == DATAPLANE_FULL)
+	if (!d->pods_read && (d->features.mode == DATAPLANE_FULL ||
+			      forwarding_needs_rules(plan_context(d->o.plan)->forwarding))) {
 		pod_ips_update(&d->pod_ips, from->cache);
-	d->pods_read = true;
+		d->pods_read = true;
+	}
 	size_t skipped = view_add_nodes(v, from, a);
 
-	if (skipped > 0 && skipped != d->peers_skipped && d->features.keep_connections)
+	if (skipped > 0 && skipped != d->peers_skipped && d->features.flows == FLOWS_ALWAYS)
 		log_warn("too many peers for keepConnections, ignoring the last ones by name",
 			 "limit", log_int(FLOW_PEERS_MAX), "ignored", log_int((long long)skipped),
 			 NULL);
@@ -225,7 +244,16 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,
 								d->o.opt->heartbeat_timeout}};
-	const struct member_list members = member_list_read(ctx->health, &d->absences, a, now);
+	struct forwarding *on_demand =
+		d->features.flows == FLOWS_ON_DEMAND ? ctx->forwarding : NULL;
+
+	q.view.on_demand = on_demand;
+	if (on_demand &&
+	    forwarding_update(on_demand, d->status.tables[FEATURE_FLOWS].totals[FLOW_ACCEPTED],
+			      now))
+		features_invalidate(&d->features, FEATURE_FLOWS);
+	const struct member_list members =
+		member_list_read(ctx->health, &d->absences, on_demand, a, now);
 	const struct view_sources from = {&members, ctx->cache, d->o.links, &d->pod_ips};
 
 	add_nodes(d, &q.view, &from, a);
@@ -246,8 +274,10 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	}
 	if (!any)
 		return false;
-	if (dataplane_request_has_view(&q))
+	if (dataplane_request_has_view(&q)) {
 		view_add_vips(&q.view, &from, &ctx->decisions, ctx->cfg, a);
+		view_add_moved(&q.view, &ctx->forwarding->vips, a);
+	}
 	request_send(d, &q);
 	return true;
 }
@@ -346,8 +376,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 	d->pass_start = now;
 	if (now >= d->features.poll_at)
-		request_send(
-			d, &(struct dataplane_request){DATAPLANE_POLL, d->o.opt->keep_connections});
+		request_send(d, &(struct dataplane_request){DATAPLANE_POLL,
+							    d->features.flows != FLOWS_OFF});
 	else if (!reconcile(d, now))
 		pass_end(d);
 }
@@ -440,7 +470,14 @@ static enum dataplane_mode mode_of(const struct speaker_options *opt)
 {
 	if (opt->data_plane)
 		return DATAPLANE_FULL;
-	return opt->default_bypass ? DATAPLANE_BYPASS_ONLY : DATAPLANE_OFF;
+	return opt->default_bypass ? DATAPLANE_DEFAULT : DATAPLANE_OFF;
+}
+
+static enum flows_mode flows_mode_of(const struct speaker_options *opt)
+{
+	if (opt->keep_connections)
+		return FLOWS_ALWAYS;
+	return opt->forward_on_demand ? FLOWS_ON_DEMAND : FLOWS_OFF;
 }
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options)
@@ -448,7 +485,7 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 	struct dataplane *d = xmalloc(sizeof(*d));
 
 	*d = (struct dataplane){loop, *options};
-	features_init(&d->features, mode_of(options->opt), options->opt->keep_connections);
+	features_init(&d->features, mode_of(options->opt), flows_mode_of(options->opt));
 	if (d->features.mode == DATAPLANE_OFF)
 		return d;
 	ev_init(&d->timer, on_timer);
@@ -461,7 +498,8 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 	/* The first heartbeat must already say whether this node forwards flows. */
 	request_send(d, &(struct dataplane_request){DATAPLANE_READ});
 	reply_handle(d);
-	plan_set_flow_forwarding(options->plan, d->status.inherited_flows);
+	plan_set_flag(options->plan, FLAG_FLOW_FORWARDING,
+		      d->status.inherited_flows && d->features.flows != FLOWS_ON_DEMAND);
 	return d;
 }
 
@@ -475,12 +513,15 @@ static bool has_successor(const struct dataplane *d)
 						  opt->ns, opt->daemonset));
 }
 
+/* A successor adopts all tables but that of forwarding on demand, whose moves it does not know. */
 static void tables_remove(struct dataplane *d)
 {
 	struct dataplane_request request = {DATAPLANE_APPLY};
+	bool adopted = has_successor(d);
 
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		request.actions[id] = FEATURE_REMOVE;
+		if (!adopted || (id == FEATURE_FLOWS && d->features.flows == FLOWS_ON_DEMAND))
+			request.actions[id] = FEATURE_REMOVE;
 	request_send(d, &request);
 	reply_receive(d);
 }
@@ -491,7 +532,7 @@ struct dataplane *dataplane_free(struct dataplane *d)
 		return NULL;
 	if (d->busy)
 		reply_receive(d);
-	if (d->features.mode != DATAPLANE_OFF && !has_successor(d))
+	if (d->features.mode != DATAPLANE_OFF)
 		tables_remove(d);
 	ev_timer_stop(d->loop, &d->timer);
 	features_fini(&d->features);

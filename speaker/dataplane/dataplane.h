@@ -21,6 +21,7 @@ struct dataplane_options {
 	void (*on_problem)(void *user); /* the result of dataplane_problems() has changed */
 	void *user;
 	int channel; /* to a process that runs dataplane_serve(); unused if there is none */
+	void (*on_plan_input)(void *user); /* plan_deadline() may have moved forward; may be NULL */
 };
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options);

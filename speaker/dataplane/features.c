@@ -17,10 +17,9 @@
 #define REPLACED_AFTER     (14 * USEC_PER_SEC) /* outlasts a restart of kube-proxy */
 #define PEERS_TIMEOUT      (10 * USEC_PER_SEC)
 
-void features_init(struct features *f, enum dataplane_mode mode, bool keep_connections)
+void features_init(struct features *f, enum dataplane_mode mode, enum flows_mode flows)
 {
-	*f = (struct features){mode, keep_connections,
-			       .due = mode == DATAPLANE_OFF ? USEC_NEVER : 0,
+	*f = (struct features){mode, flows, .due = mode == DATAPLANE_OFF ? USEC_NEVER : 0,
 			       .peers_deadline = USEC_NEVER, .replaced_since = USEC_NEVER};
 }
 
@@ -58,15 +57,18 @@ const char *features_error_text(int error, enum feature_id id, uint32_t missing_
 static const char *unavailable_reason(const struct features *f, enum feature_id id)
 {
 	bool forwards_flows = id == FEATURE_FLOWS || id == FEATURE_SPREAD;
+	bool by_default = id == FEATURE_FLOWS
+				  ? f->flows == FLOWS_ON_DEMAND
+				  : id == FEATURE_BYPASS && f->mode == DATAPLANE_DEFAULT;
 
-	if (forwards_flows && !f->keep_connections)
+	if (!by_default && forwards_flows && f->flows != FLOWS_ALWAYS)
 		return "spec.dataPlane.keepConnections of the MetalLB resource is not set";
-	if (f->mode == DATAPLANE_BYPASS_ONLY && id == FEATURE_BYPASS)
-		return f->unavailable ?: f->bypassed;
-	if (f->mode != DATAPLANE_FULL)
+	if (!by_default && f->mode != DATAPLANE_FULL)
 		return "spec.dataPlane.enabled of the MetalLB resource is not true";
-	if (f->unavailable || !forwards_flows)
-		return f->unavailable;
+	if (f->unavailable || (by_default && f->bypassed))
+		return f->unavailable ?: f->bypassed;
+	if (!forwards_flows)
+		return NULL;
 	if (f->saw_untracked)
 		return "packets to Services bypass connection tracking (NOTRACK); restart the "
 		       "speaker after you change that";
@@ -94,6 +96,12 @@ bool features_are_active(const struct features *f, bool vips_synced)
 	return vips_synced && !base_problem(f);
 }
 
+bool features_can_forward_on_demand(const struct features *f)
+{
+	return f->flows == FLOWS_ON_DEMAND && f->flows_tested &&
+	       !unavailable_reason(f, FEATURE_FLOWS);
+}
+
 bool features_is_lost(const struct features *f, enum feature_id id)
 {
 	return (unavailable_reason(f, id) || f->items[id].error) && !f->items[id].has_good;
@@ -106,12 +114,12 @@ void features_append_problems(const struct features *f, bool spreads, json_objec
 	if (!spread && f->spread_skipped > 0)
 		spread = "too many Services with pods on different nodes; some are served by one "
 			 "node";
-	if (f->mode == DATAPLANE_BYPASS_ONLY)
+	if (f->mode == DATAPLANE_DEFAULT)
 		config_state_add_unavailable(out, DATAPLANE_FEATURE_DEFAULT_BYPASS,
 					     problem(f, FEATURE_BYPASS));
 	if (f->mode == DATAPLANE_FULL)
 		config_state_add_unavailable(out, DATAPLANE_FEATURE_BASE, base_problem(f));
-	if (f->keep_connections)
+	if (f->flows == FLOWS_ALWAYS)
 		config_state_add_unavailable(out, DATAPLANE_FEATURE_KEEP_CONNECTIONS,
 					     problem(f, FEATURE_FLOWS));
 	if (spreads)
@@ -158,7 +166,7 @@ void features_invalidate(struct features *f, enum feature_id id)
 /* Reports whether no table is needed, whatever the Services are. */
 static bool is_idle(const struct features *f)
 {
-	return f->mode != DATAPLANE_FULL && !f->any_dead;
+	return f->mode != DATAPLANE_FULL && !f->any_dead && !f->flows_demanded;
 }
 
 void features_changed(struct features *f, enum dataplane_input input, usec_t now)
@@ -228,6 +236,7 @@ void features_set_nodes(struct features *f, const struct dataplane_view *v, bool
 		mark_dirty(f, DATAPLANE_NODES);
 	f->nodes_hash = hash;
 	f->any_dead = v->dead.n > 0;
+	f->flows_demanded = f->flows == FLOWS_ON_DEMAND && (v->n_peers > 0 || v->peer_paused);
 	poll_schedule(f);
 }
 
@@ -249,9 +258,10 @@ enum feature_action features_next(struct features *f, enum feature_id id, bool s
 	struct feature *item = &f->items[id];
 
 	/* After an idle period, what is known about the service proxy may be out of date. */
-	if (f->mode == DATAPLANE_BYPASS_ONLY && f->any_dead && now >= f->poll_at)
+	if (f->mode == DATAPLANE_DEFAULT && !is_idle(f) && now >= f->poll_at)
 		return FEATURE_KEEP;
-	if (unavailable_reason(f, id)) {
+	if (unavailable_reason(f, id) ||
+	    (id == FEATURE_FLOWS && f->flows == FLOWS_ON_DEMAND && !f->flows_demanded)) {
 		item->dirty = true;
 		item->has_good = false;
 		return FEATURE_REMOVE;

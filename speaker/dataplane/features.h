@@ -19,8 +19,14 @@
 
 enum dataplane_mode {
 	DATAPLANE_OFF,
-	DATAPLANE_BYPASS_ONLY, /* --default-bypass: a node that cannot run it has no fault */
-	DATAPLANE_FULL,        /* --data-plane */
+	DATAPLANE_DEFAULT, /* --default-bypass: a node that cannot run it has no fault */
+	DATAPLANE_FULL,    /* --data-plane */
+};
+
+enum flows_mode {
+	FLOWS_OFF,
+	FLOWS_ON_DEMAND, /* only while forwarding.h asks for it; a node that cannot has no fault */
+	FLOWS_ALWAYS,    /* --keep-connections */
 };
 
 enum dataplane_input {
@@ -45,7 +51,7 @@ struct feature {
 /* Callers set `spread_skipped` and `paused_until`, and only read the other fields. */
 struct features {
 	enum dataplane_mode mode;
-	bool keep_connections;
+	enum flows_mode flows;
 	struct feature items[FEATURE_COUNT];
 	size_t spread_skipped; /* see spread_build() */
 	usec_t paused_until;   /* as in struct member_list */
@@ -54,7 +60,7 @@ struct features {
 	usec_t polled_at, poll_at, pause_until;
 	usec_t peers_deadline; /* USEC_NEVER until the first features_set_nodes() */
 	uint64_t nodes_hash;
-	bool any_dead, peers_known;
+	bool any_dead, flows_demanded, peers_known;
 
 	const char *unavailable, *flows_unavailable; /* static reasons; NULL: none */
 	/*
@@ -67,7 +73,7 @@ struct features {
 	bool flows_tested, saw_untracked;
 };
 
-void features_init(struct features *f, enum dataplane_mode mode, bool keep_connections);
+void features_init(struct features *f, enum dataplane_mode mode, enum flows_mode flows);
 void features_fini(struct features *f);
 
 /* ---- inputs ---- */
@@ -125,6 +131,8 @@ bool features_have_successor(const struct api_object *daemonset);
 const char *features_error_text(int error, enum feature_id id, uint32_t missing_expressions);
 /* Reports whether the VIP and bypass rules work. `vips_synced` is as in features_next(). */
 bool features_are_active(const struct features *f, bool vips_synced);
+/* Reports whether this node can install the rules for flow forwarding when it needs them. */
+bool features_can_forward_on_demand(const struct features *f);
 /* Reports whether a table is absent because it is unsupported or the kernel has rejected it. */
 bool features_is_lost(const struct features *f, enum feature_id id);
 /*

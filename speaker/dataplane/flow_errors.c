@@ -64,6 +64,7 @@ void flow_add_too_big(struct nft *n, const struct dataplane_view *v)
 	nft_rule_begin(n, "too-big");
 	flow_match_state(n, STATE_RELATED | STATE_UNTRACKED);
 	nft_rule_end_with(n, NFT_RETURN, NULL);
+	flow_return_unless_moved(n, v, "too-big");
 
 	nft_rule_begin(n, "too-big");
 	nft_limit_over(n, flow_flood_rate(n, v), flow_flood_rate(n, v));

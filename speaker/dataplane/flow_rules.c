@@ -73,6 +73,18 @@ void flow_add_returns(struct nft *n, const char *chain)
 	nft_rule_end_with(n, NFT_RETURN, NULL);
 }
 
+void flow_return_unless_moved(struct nft *n, const struct dataplane_view *v, const char *chain)
+{
+	const struct layout *l = flow_layout(n);
+
+	if (!v->on_demand)
+		return;
+	nft_rule_begin(n, chain);
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->destination, l->len, l->to);
+	nft_lookup(n, SET_MOVED, false, l->to, 0);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
+}
+
 void flow_jump_if_marked(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);

@@ -169,6 +169,7 @@ static void await_reply(struct nft *n, const struct dataplane_view *v)
 static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 {
 	flow_add_returns(n, "misdirected");
+	flow_return_unless_moved(n, v, "misdirected");
 	nft_rule_begin(n, "misdirected");
 	flow_match_state(n, STATE_UNTRACKED);
 	nft_count(n, flow_counter_names[FLOW_UNTRACKED]);
@@ -276,6 +277,9 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 					     "unclaimed",   "marked", "too-big"};
 
 	add_sets(n);
+	if (v->on_demand)
+		nft_add_set(n, &(struct nft_set){SET_MOVED, 0, flow_layout(n)->type,
+						 flow_layout(n)->len});
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
 	for (size_t i = 0; i < ARRAY_SIZE(chains); i++)
 		nft_add_chain(n, chains[i]);
@@ -315,6 +319,13 @@ static void add_node_states(struct ruleset *rules, const struct nft_family *f,
 {
 	if (v->peer_paused)
 		ruleset_add_member(rules, SET_PAUSED, &(struct set_key){1, {f->nfproto}});
+	for (size_t i = 0; v->on_demand && i < v->n_moved; i++) {
+		if (v->moved[i].family != f->ip)
+			continue;
+		struct set_key key = key_of_ip(&v->moved[i]);
+
+		ruleset_add_member(rules, SET_MOVED, &key);
+	}
 	for (size_t i = 0; i < v->down_links.n; i++) {
 		struct set_key key = {IFNAMSIZ};
 

@@ -28,6 +28,7 @@
 #define SET_SERVICES      "services" /* VIP . port */
 #define SET_PAUSED        "paused" /* has the table's family while a Down peer may only be paused */
 #define SET_DOWN_LINKS    "down-links"    /* names of this node's interfaces */
+#define SET_MOVED         "moved"         /* VIPs; only for forwarding on demand */
 #define SET_UNDELIVERABLE "undeliverable" /* VIPs; see struct dataplane_vip */
 
 /* The next three sets are keyed by the peers' source MAC addresses. */
@@ -71,6 +72,8 @@ void flow_match_state(struct nft *n, uint32_t states);
  * (see struct table_spec) has expired.
  */
 void flow_add_returns(struct nft *n, const char *chain);
+/* For forwarding on demand, adds a rule that returns from `chain` unless the VIP has moved here. */
+void flow_return_unless_moved(struct nft *n, const struct dataplane_view *v, const char *chain);
 /* Adds a rule to `chain` that jumps to the chain "marked" for a marked segment. */
 void flow_jump_if_marked(struct nft *n, const char *chain);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps the default bypass away from the traffic to this node's own IPs. The helper asks the kernel
+ * Keeps the default rules away from the traffic to this node's own IPs. The helper asks the kernel
  * for those IPs, because it does not trust the speaker.
  */
 #ifndef SPEAKER_DATAPLANE_HOST_H

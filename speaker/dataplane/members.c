@@ -6,6 +6,7 @@
 
 #include "speaker/dataplane/view.h"
 #include "speaker/health/link_state.h"
+#include "speaker/plan/forwarding.h"
 
 /*
  * How long a node still counts as forwarding flows after its speaker has stopped. The node's
@@ -181,8 +182,8 @@ static int member_cmp(const void *a, const void *b)
 	return strcmp(((const struct member_info *)a)->name, ((const struct member_info *)b)->name);
 }
 
-struct member_list member_list_read(const struct health *h, struct table *absences, struct arena *a,
-				    usec_t now)
+struct member_list member_list_read(const struct health *h, struct table *absences,
+				    const struct forwarding *on_demand, struct arena *a, usec_t now)
 {
 	const struct health_node *peer;
 	bool distrusts_speakers = most_lost_speakers(h);
@@ -196,7 +197,9 @@ struct member_list member_list_read(const struct health *h, struct table *absenc
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
 		enum bypass_cause cause = absence_update(absences, peer, distrusts_speakers, now);
 		struct member_info m = {peer->name, list.isolated ? BYPASS_NONE : cause,
-					forwards_flows(peer, now)};
+					on_demand
+						? table_find(&on_demand->peers, peer->name) != NULL
+						: forwards_flows(peer, now)};
 
 		if (peer->status.flags & FLAG_FLOW_FORWARDING && now < node_paused_until(peer))
 			list.paused_until = MAX(list.paused_until, node_paused_until(peer));
@@ -206,7 +209,10 @@ struct member_list member_list_read(const struct health *h, struct table *absenc
 			list.items[list.n++] = m;
 	}
 	add_removed(&list, absences, h, now);
-	if (health_self(h)->status.flags & FLAG_FLOW_FORWARDING)
+	if (on_demand)
+		list.paused_until = on_demand->hold_until;
+	if (on_demand ? forwarding_needs_rules(on_demand)
+		      : health_self(h)->status.flags & FLAG_FLOW_FORWARDING)
 		add_own_faults(&list, h, a);
 	if (list.n > 1)
 		qsort(list.items, list.n, sizeof(*list.items), member_cmp);

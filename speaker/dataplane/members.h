@@ -10,6 +10,7 @@
 #include "metallb/clock.h"
 #include "speaker/net/frame.h"
 
+struct forwarding;
 struct health;
 struct table;
 
@@ -46,10 +47,12 @@ struct member_list {
 /*
  * Lists the other nodes that are bypassed or forward flows. Call after each change of a node's
  * state, and every second while a node is bypassed. `absences` starts empty and keeps private state
- * between the calls. The result lives in `a`, and borrows from `absences` until the next call and
- * from the health engine until its next input.
+ * between the calls. If `on_demand` is not NULL, only its peers forward flows. The result lives in
+ * `a`, and borrows from `absences` until the next call and from the health engine until its next
+ * input.
  */
-struct member_list member_list_read(const struct health *h, struct table *absences, struct arena *a,
+struct member_list member_list_read(const struct health *h, struct table *absences,
+				    const struct forwarding *on_demand, struct arena *a,
 				    usec_t now);
 /*
  * Reports whether a fault keeps this node from serving the clients of a VIP. `interfaces` are those

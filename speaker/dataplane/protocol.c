@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/tunnel.h"
 #include "speaker/helper/request.h"
 
 #define ANY_LENGTH SIZE_MAX
@@ -139,6 +140,10 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 	put_gateways(out, v);
 	put_strings(out, &v->shut_down);
 	put_strings(out, &v->running);
+	field_put_u8(out, v->on_demand);
+	field_put_u32(out, v->n_moved);
+	for (size_t i = 0; i < v->n_moved; i++)
+		field_put_ip(out, &v->moved[i]);
 }
 
 /* ---- decoding ---- */
@@ -287,6 +292,18 @@ static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *
 	}
 }
 
+static void take_moved(struct rd *r, struct arena *a, struct dataplane_view *v)
+{
+	v->on_demand = field_take_u8(r, true);
+	require(r, !v->on_demand || !tunnel_local(v->peers, v->n_peers));
+	v->n_moved = take_count(r, 1);
+	struct ip *moved = arena_calloc(a, v->n_moved, sizeof(*moved));
+
+	for (size_t i = 0; i < v->n_moved; i++)
+		moved[i] = field_take_ip(r);
+	v->moved = moved;
+}
+
 static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 {
 	v->self = field_take_string(r, ANY_LENGTH);
@@ -315,6 +332,7 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 	take_gateways(r, a, v);
 	v->shut_down = take_nodes(r, a);
 	v->running = take_nodes(r, a);
+	take_moved(r, a, v);
 }
 
 bool dataplane_request_decode(const void *data, size_t len, struct arena *a,

@@ -22,10 +22,11 @@
 #include "speaker/helper/channel.h"
 
 struct server {
-	bool bypass_only;
+	bool defaults_only;
 	struct nfnetlink netlink;
 	struct selftest *selftest; /* NULL until the first DATAPLANE_POLL */
 	struct reconciler tables[FEATURE_COUNT];
+	struct table guarded[FEATURE_COUNT]; /* the VIPs that must not become IPs of this node */
 	struct bypass bypass;
 	struct sweep *sweep;
 	struct vxlan vxlan;
@@ -38,17 +39,9 @@ struct server {
 
 static int update_bypass(struct server *s, const struct dataplane_view *v, usec_t now)
 {
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	_cleanup_(table_fini) struct table own = {0};
-	struct dataplane_view permitted = *v;
 	size_t bypassed = s->status.n_bypassed, skipped = s->bypass.n_skipped;
-	int r = s->bypass_only && v->dead.n > 0 ? host_addresses_read(&own) : 0;
+	int r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, v, now), now);
 
-	if (r < 0)
-		return r;
-	host_remove_vips(&permitted, &own, a);
-	r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, &permitted, now),
-			     now);
 	if (r > 0 || (r == 0 && s->bypass.stale_changed))
 		sweep_request(s->sweep);
 	if (r >= 0)
@@ -100,6 +93,31 @@ static int (*const updates[FEATURE_COUNT])(struct server *, const struct datapla
 	[FEATURE_RETURN] = update_return,
 };
 
+/* Updates a table. The tables that run by default leave this node's own IPs alone. */
+static int update(struct server *s, enum feature_id id, const struct dataplane_view *v, usec_t now)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	_cleanup_(table_fini) struct table own = {0};
+	struct dataplane_view permitted = *v;
+	bool on_demand = id == FEATURE_FLOWS && v->on_demand;
+	bool is_guarded = on_demand || (s->defaults_only && v->dead.n > 0);
+
+	if (s->defaults_only && id != FEATURE_BYPASS && !on_demand)
+		return -EPERM;
+	int r = is_guarded ? host_addresses_read(&own) : 0;
+
+	if (r < 0)
+		return r;
+	host_remove_vips(&permitted, &own, a);
+	r = updates[id](s, &permitted, now);
+	if (r < 0)
+		return r;
+	table_fini(&s->guarded[id]);
+	for (size_t i = 0; is_guarded && i < permitted.n_vips; i++)
+		table_set_n(&s->guarded[id], &permitted.vips[i].ip, sizeof(struct ip), s);
+	return r;
+}
+
 /*
  * Removes a feature's table. This is the only cleanup path: it runs for disabled and unsupported
  * features, after lasting errors, and on exit.
@@ -129,17 +147,21 @@ static void uninstall(struct server *s, enum feature_id id, usec_t now)
 /* ---- requests ---- */
 
 /*
- * A bypassed VIP can become an IP of this node later. The table then counts as out of sync, so its
- * lease is not renewed before an update has removed that VIP.
+ * A VIP can become an IP of this node later. A table with that VIP then counts as out of sync, so
+ * its lease is not renewed before an update has removed the VIP.
  */
-static void check_bypassed_vips(struct server *s)
+static void check_own_ips(struct server *s, enum feature_id id)
 {
 	_cleanup_(table_fini) struct table own = {0};
-	struct reconciler *table = &s->tables[FEATURE_BYPASS];
 
-	if (s->bypass_only && table->installed &&
-	    (host_addresses_read(&own) < 0 || bypass_has_any(&s->bypass, &own)))
-		reconciler_invalidate(table);
+	if (!s->tables[id].installed || table_count(&s->guarded[id]) == 0)
+		return;
+	bool is_safe = host_addresses_read(&own) >= 0;
+
+	table_for_each (&own, e)
+		is_safe &= !table_find_n(&s->guarded[id], e->key, e->key_len);
+	if (!is_safe)
+		reconciler_invalidate(&s->tables[id]);
 }
 
 static void poll_kernel(struct server *s, bool test_flows, usec_t now)
@@ -147,7 +169,7 @@ static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 	struct dataplane_status *status = &s->status;
 
 	if (!s->selftest)
-		s->selftest = selftest_new(&s->netlink, test_flows && !s->bypass_only, now);
+		s->selftest = selftest_new(&s->netlink, test_flows, now);
 	struct selftest_result test = selftest_poll(s->selftest, now);
 	const char *problem = proxy_check(&s->netlink);
 
@@ -157,9 +179,10 @@ static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 		 problem ? problem : "");
 	status->ipvs = proxy_is_ipvs();
 	status->proxy_replaced = proxy_is_replaced();
-	check_bypassed_vips(s);
-	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		check_own_ips(s, id);
 		reconciler_renew(&s->tables[id], now);
+	}
 	routing_repair(&s->routing);
 }
 
@@ -186,8 +209,7 @@ static void execute(struct server *s, const struct dataplane_request *q, usec_t 
 		if (q->op != DATAPLANE_APPLY)
 			reconciler_read(&s->tables[id]);
 		else if (q->actions[id] == FEATURE_UPDATE)
-			r = s->bypass_only && id != FEATURE_BYPASS ? -EPERM
-								   : updates[id](s, &q->view, now);
+			r = update(s, id, &q->view, now);
 		else if (q->actions[id] == FEATURE_REMOVE)
 			uninstall(s, id, now);
 		s->status.tables[id].error = MIN(r, 0);
@@ -242,10 +264,10 @@ static void on_request(struct ev_loop *loop, ev_io *w, int revents)
 		ev_break(loop, EVBREAK_ALL);
 }
 
-void dataplane_serve(int channel, bool bypass_only)
+void dataplane_serve(int channel, bool defaults_only)
 {
 	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
-	struct server s = {bypass_only};
+	struct server s = {defaults_only};
 	ev_io readable;
 	ev_timer trim;
 
@@ -266,8 +288,10 @@ void dataplane_serve(int channel, bool bypass_only)
 
 	ev_timer_stop(loop, &trim);
 	ev_io_stop(loop, &readable);
-	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
 		reconciler_fini(&s.tables[id]);
+		table_fini(&s.guarded[id]);
+	}
 	sweep_free(s.sweep);
 	selftest_free(s.selftest);
 	bypass_fini(&s.bypass);

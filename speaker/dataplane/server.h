@@ -10,9 +10,10 @@
  * Executes requests in order until the speaker closes `channel` or sends an oversized request. The
  * kernel keeps the tables afterward. A malformed request fails with -EBADMSG for every table.
  *
- * With `bypass_only`, an update of any other table fails with -EPERM, and the bypass omits the VIPs
- * that are IPs of this node.
+ * With `defaults_only`, only the bypass and flow forwarding on demand can be updated; other tables
+ * fail with -EPERM. Those two then omit the VIPs that are IPs of this node, as the latter always
+ * does.
  */
-void dataplane_serve(int channel, bool bypass_only);
+void dataplane_serve(int channel, bool defaults_only);
 
 #endif

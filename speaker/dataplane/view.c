@@ -92,7 +92,8 @@ static size_t add_peers(struct dataplane_view *v, const struct view_sources *fro
 
 		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v4);
 		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v6);
-		peer_add_tunnel(&p, node, &local, has_ipv6, v->n_peers);
+		if (!v->on_demand)
+			peer_add_tunnel(&p, node, &local, has_ipv6, v->n_peers);
 		for (size_t k = 0; k < m->n_macs && p.n_macs < FLOW_MACS_MAX; k++)
 			p.macs[p.n_macs++] = m->macs[k];
 		if (p.v4.family != IP_NONE || p.v6.family != IP_NONE)
@@ -295,5 +296,18 @@ void view_add_vips(struct dataplane_view *v, const struct view_sources *from,
 									&d->l2.ips[i].interfaces),
 			};
 		}
+	}
+}
+
+void view_add_moved(struct dataplane_view *v, const struct table *vips, struct arena *a)
+{
+	struct ip *moved = arena_calloc(a, table_count(vips), sizeof(*moved));
+
+	v->moved = moved;
+	table_for_each (vips, e) {
+		const struct ip *vip = (const void *)e->key;
+
+		if (vip->family == v->self4.family || vip->family == v->self6.family)
+			moved[v->n_moved++] = *vip;
 	}
 }

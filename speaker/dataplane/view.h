@@ -67,6 +67,11 @@ struct dataplane_view {
 		*vips; /* of all nodes, so that the rules are ready when a VIP moves */
 	size_t n_vips;
 
+	/* Only the segments to the VIPs in `moved` are forwarded, and no peer uses the tunnel. */
+	bool on_demand;
+	const struct ip *moved;
+	size_t n_moved;
+
 	const struct return_gateway *gateways;
 	size_t n_gateways;
 	unsigned node_links[2]; /* the ifindexes of `self4` and `self6`, or 0; only with gateways */
@@ -87,8 +92,9 @@ struct view_sources {
 };
 
 /*
- * Fills in this node's IPs and faults, the dead nodes and the peers. The caller sets `self`, `ipvs`
- * and `heartbeat_timeout`. Returns the number of peers beyond FLOW_PEERS_MAX, which are left out.
+ * Fills in this node's IPs and faults, the dead nodes and the peers. The caller sets `self`,
+ * `ipvs`, `heartbeat_timeout` and `on_demand`. Returns the number of peers beyond FLOW_PEERS_MAX,
+ * which are left out.
  */
 size_t view_add_nodes(struct dataplane_view *v, const struct view_sources *from, struct arena *a);
 /* Fills in the interfaces, which only spreadConnections needs. */
@@ -102,6 +108,11 @@ void view_add_gateways(struct dataplane_view *v, const struct config *config,
 /* Fills in the VIPs from the plan's decisions. Omits those that kube-proxy does not handle. */
 void view_add_vips(struct dataplane_view *v, const struct view_sources *from,
 		   const struct table *decisions, const struct config *config, struct arena *a);
+/*
+ * Fills in `moved` from a set of struct ip. Omits the VIPs of an IP family in which this node has
+ * no IP, because no peer could reply. Call after view_add_nodes().
+ */
+void view_add_moved(struct dataplane_view *v, const struct table *vips, struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */
 uint64_t view_hash_nodes(const struct dataplane_view *v);
 

@@ -61,9 +61,11 @@ static bool lacks_speaker(const struct peer *p)
 static void pause_track(const struct health *h, struct peer *p, usec_t now)
 {
 	usec_t duration = now - p->paused_at;
+	bool bridged = duration <= PAUSE_GRACE &&
+		       p->node.status.flags & (FLAG_FLOW_FORWARDING | FLAG_FORWARDS_ON_DEMAND);
 
 	if (node_is_active(p->node.state) && p->paused_association == p->association.id &&
-	    duration <= PAUSE_MAX && !h->link_failed) {
+	    duration <= PAUSE_MAX && !h->link_failed && !bridged) {
 		if (duration > p->node.longest_pause || now >= p->pause_expires_at)
 			p->node.longest_pause = duration;
 		p->pause_expires_at = now + PAUSE_TTL;
@@ -73,7 +75,6 @@ static void pause_track(const struct health *h, struct peer *p, usec_t now)
 	 * so the absence is not recorded as a pause of the peer.
 	 */
 	bool counts = p->node.state == NODE_DOWN && health_quorum(h) != QUORUM_MINORITY &&
-		      !(p->node.status.flags & FLAG_FLOW_FORWARDING) &&
 		      health_next_record(&p->node, RECORD_CLAIM, &(size_t){0}, &(struct rd){0});
 
 	p->paused_association = counts ? p->association.id : 0;

@@ -43,6 +43,8 @@ enum node_flag {
 	 * other pods are probably stopping too.
 	 */
 	FLAG_NODE_STOPPING = 8,
+	FLAG_FORWARDS_ON_DEMAND =
+		16, /* The node installs flow forwarding rules when a peer asks for them. */
 };
 
 /* The status that a speaker publishes about its own node, in a RECORD_STATUS record. */
@@ -81,8 +83,8 @@ struct health_node {
 	/*
 	 * The longest time for which the node was unreachable and Down before its speaker returned
 	 * without a restart, or 0. Counts only pauses that dropped connections: the node claimed
-	 * VIPs and did not forward flows. For a ring neighbor, the value is cleared PAUSE_TTL after
-	 * the last pause.
+	 * VIPs, and did not forward flows or outlasted PAUSE_GRACE. For a ring neighbor, the value
+	 * is cleared PAUSE_TTL after the last pause.
 	 */
 	usec_t longest_pause;
 };

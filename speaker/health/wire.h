@@ -42,7 +42,14 @@ enum record_type {
 	RECORD_PROXY_BLOCKED = 13,
 	RECORD_SERVING = 14,
 	RECORD_NO_GATEWAY = 15,
+	RECORD_FORWARDING = 16,
 	RECORD_TYPE_END
+};
+
+/* The flags of a RECORD_FORWARDING. */
+enum forwarding_flag {
+	FORWARDING_ACCEPTS = 1, /* The sender's rules accept the copies of the named node. */
+	FORWARDING_ACTIVE = 2,  /* Those rules have accepted a copy within FORWARDING_LINGER. */
 };
 
 /* The value of a RECORD_VOTE. A receiver reacts to the record and to any change of its value. */

@@ -71,6 +71,10 @@
  * speaker waits this long before it takes a VIP that has no known owner.
  */
 #define CLAIM_SKEW (500 * USEC_PER_MSEC)
+/* how long a preferred node waits for its flow forwarding rules before it takes a VIP anyway */
+#define FORWARDING_WAIT (500 * USEC_PER_MSEC)
+/* how long those rules outlast a move, and the last forwarded segment */
+#define FORWARDING_LINGER (600 * USEC_PER_SEC)
 /* the minimum time between two moves of a VIP; doubles with each move */
 #define MOVE_BACKOFF (2 * USEC_PER_SEC)
 /* before a probe of a VIP, or an inconclusive test for ARP inspection, is repeated */
@@ -122,6 +126,8 @@ static_assert(POLL_INTERVAL(ANY_TIMEOUT) + 2 * UNMUTE_STEP(ANY_TIMEOUT) <=
 	      "a link must stay muted until a request has been sent and its reply has been read");
 static_assert(SUSPECT_AFTER(ANY_TIMEOUT) + UNMUTE_AFTER(ANY_TIMEOUT) < ANY_TIMEOUT,
 	      "the test of a working link must not delay a failover");
+static_assert(FORWARDING_WAIT < CLAIM_WAIT,
+	      "a releasing node must reply until its successor takes over");
 static_assert(NEIGHBOR_RETRY < LINK_SETTLE,
 	      "a returning link must stay muted until the kernel has resolved the peers");
 static_assert(HEARTBEAT_INTERVAL(ANY_TIMEOUT) + ANY_TIMEOUT / 2 + POLL_INTERVAL(ANY_TIMEOUT) <

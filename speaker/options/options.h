@@ -41,6 +41,7 @@ struct speaker_options {
 	int heartbeat_port;            /* 0 = off */
 	usec_t heartbeat_timeout;
 	bool data_plane, default_bypass, keep_connections;
+	bool forward_on_demand;       /* --keep-connections is not set, to either value. */
 	usec_t graceful_restart_time; /* restart grace period, during which a node keeps its VIPs; 0
 					 = off */
 	const char *unknown[8];       /* unknown flags that were ignored */

@@ -284,6 +284,7 @@ static struct vip_guards situation_guards(const struct owner_update *u,
 {
 	struct vip_guards none = {0, USEC_NEVER};
 	bool chosen = str_eq(u->choice.node, u->in->self);
+	usec_t prepared = u->v->preferred_since ? u->v->preferred_since + u->in->preferred_wait : 0;
 
 	if (!u->choice.node)
 		return (struct vip_guards){GUARD_NO_CANDIDATE, USEC_NEVER};
@@ -292,12 +293,12 @@ static struct vip_guards situation_guards(const struct owner_update *u,
 		return unclaimed_guards(u);
 	case SITUATION_PEER_OWNS:
 		if (chosen || u->v->reach == REACH_SILENT)
-			return guard_from(u, move_time(u), GUARD_MAY_MOVE);
+			return guard_from(u, MAX(move_time(u), prepared), GUARD_MAY_MOVE);
 		return none;
 	case SITUATION_PEER_RELEASING:
 		if (str_eq(u->peer->subject, u->in->self) &&
 		    fitness_of(u, u->in->self).presence == PRESENCE_ACTIVE)
-			return (struct vip_guards){GUARD_SUCCESSOR, USEC_NEVER};
+			return guard_from(u, prepared, GUARD_SUCCESSOR);
 		return none;
 	case SITUATION_PROBING:
 	case SITUATION_OWNER:

@@ -71,7 +71,9 @@ struct vip {
 	usec_t unclaimed_since;  /* since when `elected` has been expected to claim the VIP, or 0 */
 	usec_t release_end;      /* when a releasing node stops waiting for its successor */
 	usec_t preemption_until; /* until when this node yields to a better-ranked node */
+	usec_t preferred_since;  /* since when this node is due to take over as preferred, or 0 */
 	bool hash_only;          /* The previous update used MetalLB's election. */
+	bool is_candidate;       /* This node is among the candidates. */
 
 	uint64_t inputs; /* a hash of the candidates */
 	unsigned moves;  /* recent changes of the owner while the candidates stayed the same */
@@ -114,6 +116,8 @@ struct vip_input {
 	usec_t ready_since;     /* when this speaker became ready */
 	/* A VIP without a known owner waits until then for the service proxies' rules. */
 	usec_t first_announcement;
+	/* how long this node waits before it takes the VIP from an owner with a lower score */
+	usec_t preferred_wait;
 };
 
 /*

@@ -46,6 +46,7 @@ struct plan_context {
 	struct health *health;
 	struct checks *checks;
 	struct vips *vips;
+	struct forwarding *forwarding;
 	struct serving *serving; /* Send its polls after each plan_tick(). */
 	struct sessions *sessions;
 	struct statuses *statuses;

@@ -68,6 +68,10 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		if (own || node->status.faults & FAULTS_CHECKS)
 			n->ctx->changes |= PLAN_HEALTH;
 		return;
+	case RECORD_FORWARDING:
+		if (strcmp(key, n->ctx->opt->node_name) == 0)
+			n->ctx->changes |= PLAN_HEALTH;
+		return;
 	case RECORD_STATUS:
 	case RECORD_BGP:
 		n->replan = n->status_dirty = true;

@@ -82,11 +82,8 @@ void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
 /* Sets the canary's addresses (copied). With a canary, the first election waits for this. */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
-/*
- * Sets whether this node has installed the rules for flow forwarding, which passes misdirected
- * packets on to other nodes. The value is published to peers.
- */
-void plan_set_flow_forwarding(struct plan *p, bool enabled);
+/* Sets or clears one of the data plane's flags in the status that this node publishes. */
+void plan_set_flag(struct plan *p, enum node_flag flag, bool set);
 /* Sets whether the data plane can install the rules for return gateways on this node. */
 void plan_set_return_rules(struct plan *p, bool available);
 /* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */

@@ -6,6 +6,7 @@
 #define SPEAKER_PLAN_PLAN_IMPL_H
 
 #include "speaker/plan/balance.h"
+#include "speaker/plan/forwarding.h"
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/termination.h"
@@ -16,6 +17,7 @@ struct plan {
 	struct announce_options policy;
 	struct bfd_peers *bfd;
 	struct node_health nodes;
+	struct forwarding forwarding;
 	struct balance_monitor balance;
 	struct services *services;
 	struct config_history history;

@@ -9,6 +9,7 @@
 #include "speaker/health/report.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
+#include "speaker/plan/forwarding.h"
 #include "speaker/plan/vips_impl.h"
 
 #define NAMES_MAX 8 /* interfaces that a message lists */
@@ -447,6 +448,9 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.first_announcement = request->first_announcement,
 	};
 
+	if (forwarding_is_possible(ctx->forwarding, c->e->vip.owner) &&
+	    !forwarding_is_ready(ctx->forwarding, &l2->ip, c->e->vip.owner))
+		in.preferred_wait = FORWARDING_WAIT;
 	for (size_t i = 0; i < l2->n_candidates; i++)
 		ranked[i] = (struct candidate){l2->candidates[i].node, l2->candidates[i].score};
 	for (size_t i = 0; i < request->reported.n; i++) {
@@ -467,6 +471,32 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 	return in;
 }
 
+/*
+ * Returns the node whose connections should survive the move that this node has just made or is
+ * about to make, or NULL. That node may only be paused, is less preferred, or has lost its last
+ * endpoint to a rollout. `from` is the VIP's state before the election.
+ */
+static const char *flow_source(const struct election_context *c, enum vip_state from)
+{
+	const struct vip *vip = &c->e->vip;
+
+	if (vip->state != VIP_OWNER)
+		return vip->preferred_since ? vip->owner : NULL;
+	const struct health_node *node = from != VIP_OWNER && from != VIP_RELEASING && vip->previous
+						 ? health_find(c->v->ctx->health, vip->previous)
+						 : NULL;
+
+	if (!node)
+		return NULL;
+	bool rolled_out =
+		vip->reason == MOVE_OWNER_INELIGIBLE && service_is_local(c->v->in->svc) &&
+		announce_host_of(c->v->counts, node->name)->best != ANNOUNCE_ENDPOINTS_READY;
+
+	return c->now < node_paused_until(node) || vip->reason == MOVE_PREFERRED || rolled_out
+		       ? node->name
+		       : NULL;
+}
+
 void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip_request *request,
 		usec_t now)
 {
@@ -483,6 +513,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 		      e->vip.state != VIP_PROXY ||
 			      can_proxy(v, health_find(vips->ctx->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
+	forwarding_add_move(vips->ctx->forwarding, &e->vip.ip, flow_source(&c, from), now);
 	if (e->vip.state != from)
 		transition_report(vips, &c, from);
 	else if (from == VIP_OWNER && is_cause_known(&c))

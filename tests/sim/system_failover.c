@@ -327,8 +327,8 @@ struct member_list members_of(const struct trial *t, unsigned i, struct arena *a
 {
 	_cleanup_(table_fini) struct table absences = {0};
 
-	return member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, &absences, a,
-				t->s.now);
+	return member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, &absences, NULL,
+				a, t->s.now);
 }
 
 unsigned bypassed_by(const struct trial *t, unsigned i)

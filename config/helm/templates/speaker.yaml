@@ -74,8 +74,8 @@ spec:
             {{- else if $defaultBypass }}
             - --default-bypass=true
             {{- end }}
-            {{- if .Values.dataPlane.keepConnections }}
-            - --keep-connections=true
+            {{- if kindIs "bool" .Values.dataPlane.keepConnections }}
+            - --keep-connections={{ .Values.dataPlane.keepConnections }}
             {{- end }}
             {{- if .Values.markPodsNotReady }}
             - --mark-pods-not-ready=true

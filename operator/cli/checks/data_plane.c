@@ -17,7 +17,7 @@ static const char *const fixes[DATAPLANE_FEATURE_COUNT] = {
 	[DATAPLANE_FEATURE_BASE] =
 		FIX_CAUSE "unset dataPlane.enabled, which keeps the bypass where it works, and use "
 			  "markPodsNotReady",
-	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = FIX_CAUSE "turn off dataPlane.keepConnections",
+	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = FIX_CAUSE "unset dataPlane.keepConnections",
 	[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] =
 		FIX_CAUSE "remove spec.spreadConnections from the L2Advertisements",
 	[DATAPLANE_FEATURE_RETURN_GATEWAY] =

@@ -281,15 +281,18 @@ void check_ports(struct checker *ck)
 
 /* ---- pauses ---- */
 
-#define KEPT_PAUSE_MAX_MS 5000 /* the longest pause that keepConnections bridges */
-#define FIX_KEEP          "set dataPlane.enabled and dataPlane.keepConnections to true"
+#define KEPT_PAUSE_MAX_MS 5000 /* the longest pause that flow forwarding bridges */
+#define FIX_KEEP          "unset dataPlane.enabled and dataPlane.keepConnections if they are false"
 #define FIX_TIMEOUT       "raise speakerConfig.heartbeatTimeout above the pause"
 
 static const char *pause_fix(const struct facts *f, int pause_ms)
 {
+	bool turned_off =
+		settings_disable_data_plane(f) ||
+		!workload_flag(workload_find_ours(f, FACT_DAEMONSETS), "keep-connections", true);
+
 	/* A reported pause had no flow forwarding, so an enabled setting has not helped. */
-	if (pause_ms > KEPT_PAUSE_MAX_MS || check_data_plane_obstacle(f) ||
-	    workload_flag(workload_find_ours(f, FACT_DAEMONSETS), "keep-connections", false))
+	if (pause_ms > KEPT_PAUSE_MAX_MS || check_data_plane_obstacle(f) || !turned_off)
 		return FIX_TIMEOUT;
 	if (!f->results[FACT_KUBE_PROXY].value)
 		return FIX_TIMEOUT

@@ -2400,7 +2400,7 @@ cases:
               result: Invalid
               errorSummary: "configuration error: connections are not preserved when a VIP moves: no CONFIG_NFT_DUP_IPV4"
               unavailableFeatures: [{feature: KeepConnections, message: no CONFIG_NFT_DUP_IPV4}]
-    names: ["n1: connections are not preserved when a VIP moves: no CONFIG_NFT_DUP_IPV4", "turn off dataPlane.keepConnections"]
+    names: ["n1: connections are not preserved when a VIP moves: no CONFIG_NFT_DUP_IPV4", "unset dataPlane.keepConnections"]
     why: ["warning data-plane: n1: connections are not preserved"]
 
   - id: owner-without-return-gateway

@@ -167,6 +167,8 @@ static void test_speaker(void **state)
 		{"{}", SPEAKER ".securityContext.capabilities",
 		 "{'drop':['ALL'],'add':['NET_RAW','NET_ADMIN']}"},
 		{"{'dataPlane':{'enabled':null}}", SPEAKER ".args[4]", "--default-bypass=true"},
+		{"{'dataPlane':{'keepConnections':false}}", SPEAKER ".args[5]",
+		 "--keep-connections=false"},
 		{"{'dataPlane':{'enabled':null}}", SPEAKER ".securityContext.capabilities",
 		 "{'drop':['ALL'],'add':['NET_RAW','NET_ADMIN']}"},
 		{"{'dataPlane':{'enabled':false}}", SPEAKER ".args",

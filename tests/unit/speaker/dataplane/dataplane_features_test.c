@@ -44,7 +44,7 @@ static struct features running(const struct dataplane_view *v)
 {
 	struct features f;
 
-	features_init(&f, DATAPLANE_FULL, true);
+	features_init(&f, DATAPLANE_FULL, FLOWS_ALWAYS);
 	assert_int_equal(f.due, 0);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, v, true, START);
@@ -155,7 +155,7 @@ static void test_startup(void **state)
 	struct features f;
 
 	(void)state;
-	features_init(&f, DATAPLANE_FULL, true);
+	features_init(&f, DATAPLANE_FULL, FLOWS_ALWAYS);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, false, START);
 	assert_string_equal(actions(&f, false, START), "-U--U");
@@ -304,7 +304,7 @@ static void test_first_update_fails(void **state)
 	_cleanup_(features_fini) struct features f;
 
 	(void)state;
-	features_init(&f, DATAPLANE_FULL, true);
+	features_init(&f, DATAPLANE_FULL, FLOWS_ALWAYS);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, true, START);
 	features_updated(&f, FEATURE_FLOWS, xstrdup("x"), START);
@@ -330,18 +330,18 @@ static void test_settings(void **state)
 	struct features f;
 
 	(void)state;
-	features_init(&f, DATAPLANE_OFF, false);
+	features_init(&f, DATAPLANE_OFF, FLOWS_OFF);
 	features_changed(&f, DATAPLANE_NODES, START);
 	features_changed(&f, DATAPLANE_OBJECTS, START);
 	assert_true(f.due == USEC_NEVER);
 	assert_string_equal(problems(&f, false), "");
 
-	features_init(&f, DATAPLANE_OFF, true);
+	features_init(&f, DATAPLANE_OFF, FLOWS_ALWAYS);
 	assert_string_equal(problems(&f, false),
 			    "KeepConnections: "
 			    "spec.dataPlane.enabled of the MetalLB resource is not true");
 
-	features_init(&f, DATAPLANE_FULL, false);
+	features_init(&f, DATAPLANE_FULL, FLOWS_OFF);
 	features_set_nodes(&f, &all_alive, true, START);
 	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, false), "");
@@ -365,7 +365,7 @@ static void test_default_bypass(void **state)
 	struct features f;
 
 	(void)state;
-	features_init(&f, DATAPLANE_BYPASS_ONLY, false);
+	features_init(&f, DATAPLANE_DEFAULT, FLOWS_OFF);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, true, START);
 	assert_string_equal(actions(&f, false, START), "URRRR");
@@ -383,8 +383,38 @@ static void test_default_bypass(void **state)
 		assert_null(strstr(problems(&f, false), "DataPlane"));
 	}
 
-	features_init(&f, DATAPLANE_BYPASS_ONLY, true);
+	features_init(&f, DATAPLANE_DEFAULT, FLOWS_ALWAYS);
 	assert_non_null(strstr(problems(&f, false), "KeepConnections: spec.dataPlane.enabled"));
+}
+
+/* Forwarding on demand has a table only while it has work, and never reports a fault. */
+static void test_flows_on_demand(void **)
+{
+	static const struct dataplane_view holding = {.peer_paused = true};
+	static const struct kernel_status obstacles[] = {{.flows = -ENOENT},
+							 {.flows = -EINPROGRESS},
+							 {.translates = true},
+							 {.untracked = true}};
+
+	for (enum dataplane_mode mode = DATAPLANE_DEFAULT; mode <= DATAPLANE_FULL; mode++) {
+		struct features f;
+
+		features_init(&f, mode, FLOWS_ON_DEMAND);
+		assert_false(features_can_forward_on_demand(&f));
+		features_set_kernel(&f, &healthy, START);
+		features_set_nodes(&f, &one_dead, true, START);
+		assert_true(features_can_forward_on_demand(&f));
+		assert_int_equal(actions(&f, false, START)[FEATURE_FLOWS], 'R');
+		features_set_nodes(&f, &holding, true, START);
+		assert_int_equal(actions(&f, true, START)[FEATURE_FLOWS], 'U');
+		assert_int_equal(actions(&f, true, START)[FEATURE_SPREAD], 'R');
+		for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++) {
+			features_set_kernel(&f, &obstacles[i], START);
+			assert_false(features_can_forward_on_demand(&f));
+			assert_int_not_equal(actions(&f, false, START)[FEATURE_FLOWS], 'U');
+			assert_null(strstr(problems(&f, false), "KeepConnections"));
+		}
+	}
 }
 
 static void test_successor(void **state)
@@ -421,6 +451,7 @@ int main(void)
 		cmocka_unit_test(test_skipped_vips),
 		cmocka_unit_test(test_settings),
 		cmocka_unit_test(test_default_bypass),
+		cmocka_unit_test(test_flows_on_demand),
 		cmocka_unit_test(test_successor),
 	};
 

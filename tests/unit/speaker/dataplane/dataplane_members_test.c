@@ -21,7 +21,7 @@ static int teardown(void **)
 
 static struct member_list members_at(const struct mesh *m, usec_t now)
 {
-	struct member_list list = member_list_read(m->nodes[0].health, &absences, arena, now);
+	struct member_list list = member_list_read(m->nodes[0].health, &absences, NULL, arena, now);
 
 	for (size_t i = 1; i < list.n; i++)
 		assert_true(strcmp(list.items[i - 1].name, list.items[i].name) < 0);

@@ -79,8 +79,8 @@ int __wrap_nfnetlink_send(struct nfnetlink *nl, const struct buf *requests)
 	return __real_nfnetlink_send(nl, requests);
 }
 
-struct member_list __wrap_member_list_read(const struct health *, struct table *, struct arena *,
-					   usec_t)
+struct member_list __wrap_member_list_read(const struct health *, struct table *,
+					   const struct forwarding *, struct arena *, usec_t)
 {
 	return (struct member_list){&lab.other, 1, .complete = !lab.other_is_unknown};
 }
@@ -341,7 +341,7 @@ static void test_successor(void **state)
 	expect_output(TABLES, true, "tables: metallb-flows metallb-vips\n");
 
 	lab.opt.keep_connections = false;
-	plan_set_flow_forwarding(lab.plan, false);
+	plan_set_flag(lab.plan, FLAG_FLOW_FORWARDING, false);
 	start();
 	assert_true(advertises_flows());
 	run_after(0);
@@ -621,6 +621,36 @@ static void test_default_bypass_skips_own_ips(void **state)
 	expect_output(TABLES, true, "tables:\n");
 }
 
+static void test_flows_on_demand(void **)
+{
+	put(API_DAEMONSET, "{'metadata':{'namespace':'" NS
+			   "','name':'speaker','annotations':{'metallb.io/data-plane':'true'}}}");
+	lab.opt.keep_connections = false;
+	lab.opt.forward_on_demand = true;
+	start_and_sync();
+	assert_false(advertises_flows());
+	assert_true(health_self(plan_context(lab.plan)->health)->status.flags &
+		    FLAG_FORWARDS_ON_DEMAND);
+
+	/* A peer in another subnet gets no tunnel. */
+	lab.other.forwards_flows = true;
+	run_after(0);
+	expect_output(TABLES, true, "tables: metallb-vips\n");
+	expect_output("ip link", false, TUNNEL_NAME);
+
+	put(API_NODE, NODE_WITH_IP("node2", "10.0.0.2"));
+	run_after(S);
+	expect_output("nft list set ip metallb-flows services", true, "192.0.2.1 . 80");
+	assert_false(advertises_flows());
+	shell("ip address add 192.0.2.1/24 dev eth0");
+	run_after(S);
+	expect_output("nft list set ip metallb-flows services", false, "192.0.2.1");
+	expect_problems("");
+
+	stop_helper();
+	expect_output(TABLES, true, "tables: metallb-vips\n");
+}
+
 /* The helper's role decides, not the speaker's requests. */
 static void test_bypass_helper_builds_no_other_table(void **state)
 {
@@ -649,6 +679,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_default_bypass, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_default_bypass_stays_off, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_default_bypass_skips_own_ips, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_flows_on_demand, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_bypass_helper_builds_no_other_table, setup,
 						teardown),
 	};

@@ -285,6 +285,9 @@ static void test_hash(void **state)
 		FIELD(struct dataplane_view, faults),
 		FIELD_IGNORED(struct dataplane_view, vips, "tracked by enum dataplane_input"),
 		FIELD_IGNORED(struct dataplane_view, n_vips, "tracked by enum dataplane_input"),
+		FIELD_IGNORED(struct dataplane_view, on_demand, "constant"),
+		FIELD_IGNORED(struct dataplane_view, moved, "tracked by forwarding_update()"),
+		FIELD_IGNORED(struct dataplane_view, n_moved, "tracked by forwarding_update()"),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
 		FIELD(struct dataplane_view, n_gateways),
 		FIELD(struct dataplane_view, node_links),
@@ -324,12 +327,13 @@ static void test_request_has_all_fields(void **state)
 					     .external_traffic_policy = "Local"};
 	static const struct endpointslice slice = {.address_type = "IPv4"};
 	static const void *const slices[] = {&slice};
+	static const struct ip moved[] = {{IP_V4, {1}}, {IP_V4, {2}}};
 	struct flow_peer peer = {"a", .n_macs = 1}, other_peer = {"b"};
 	struct dataplane_vip vip = {.service = &service, .shares = shares, .n_shares = 1},
 			     other_vip = {.service = &service};
 	struct dataplane_view v = {
-		"self",       .dead = {names, 1}, .peers = &peer,       .n_peers = 1,
-		.vips = &vip, .n_vips = 1,        .gateways = gateways, .n_gateways = 1};
+		"self",      .dead = {names, 1},   .peers = &peer,  .n_peers = 1,   .vips = &vip,
+		.n_vips = 1, .gateways = gateways, .n_gateways = 1, .moved = moved, .n_moved = 1};
 	const struct field view_fields[] = {
 		FIELD_TO(struct dataplane_view, self, "b"),
 		FIELD(struct dataplane_view, ipvs),
@@ -347,6 +351,9 @@ static void test_request_has_all_fields(void **state)
 		FIELD_IGNORED(struct dataplane_view, faults, "only for the hash"),
 		FIELD_TO(struct dataplane_view, vips, &other_vip),
 		FIELD(struct dataplane_view, n_vips),
+		FIELD(struct dataplane_view, on_demand),
+		FIELD_TO(struct dataplane_view, moved, moved + 1),
+		FIELD(struct dataplane_view, n_moved),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
 		FIELD(struct dataplane_view, n_gateways),
 		FIELD(struct dataplane_view, node_links),

@@ -195,21 +195,24 @@ static void test_pauses_are_recorded(void **state)
 {
 	static const struct {
 		usec_t duration;
-		bool claims, forwards, restarts, recorded;
+		bool claims, restarts, recorded;
+		unsigned flags;
 	} cases[] = {
 		{2 * SEC, true, .recorded = true},
 		{400 * MS, true},
 		{11 * SEC, true},
 		{2 * SEC, false},
-		{2 * SEC, true, .forwards = true},
+		{2 * SEC, true, .flags = FLAG_FLOW_FORWARDING},
+		{5 * SEC, true, .flags = FLAG_FORWARDS_ON_DEMAND},
+		{8 * SEC, true, .flags = FLAG_FORWARDS_ON_DEMAND, .recorded = true},
 		{2 * SEC, true, .restarts = true},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct mesh *m = mesh_new(3, 3, 4);
-		struct node_status status = {PHASE_READY, 0,
-					     cases[i].forwards ? FLAG_FLOW_FORWARDING : 0};
+		struct node_status status = {PHASE_READY, 0, cases[i].flags};
+		usec_t least = cases[i].recorded ? cases[i].duration : 0;
 
 		health_publish_key(m->nodes[0].health, RECORD_CLAIM, "other", true);
 		health_publish_key(m->nodes[1].health, RECORD_CLAIM, "vip", cases[i].claims);
@@ -224,8 +227,8 @@ static void test_pauses_are_recorded(void **state)
 				mesh_restart(m, 1);
 		}
 		mesh_run(m, SEC);
-		assert_in_range(mesh_view(m, 0, 1)->longest_pause, cases[i].recorded ? 2 * SEC : 0,
-				cases[i].recorded ? 2600 * MS : 0);
+		assert_in_range(mesh_view(m, 0, 1)->longest_pause, least,
+				least ? least + 600 * MS : 0);
 		assert_int_equal(mesh_view(m, 1, 0)->longest_pause, 0);
 		mesh_free(m);
 	}

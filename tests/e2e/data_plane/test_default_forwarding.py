@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: Apache-2.0
+"""With default settings, connections survive a pause of their VIP's owner and a rollout under policy Local.
+
+The rules of one move outlast its test, so the tests that expect no rules come first.
+"""
+
+import contextlib
+import time
+
+import pytest
+
+from tests.cluster import cni, traffic
+from tests.e2e.bgp.bgp_traffic import set_label
+from tests.e2e.data_plane.dataplane import counters, move, wait_owner
+from tests.e2e.data_plane.defaults import TIMEOUT, create_lab, expose, our_tables, replace_speakers, requests, wait_no_rules
+from tests.e2e.lab import SYSTEM, wait_installed
+
+COUNT = 20
+
+
+@pytest.fixture(name="lab", scope="module")
+def _lab():
+    with create_lab() as lab:
+        yield lab
+
+
+def connections(lab, vips, interval=0.05):
+    return traffic.Streams(lab.cluster.client(), [(vip, 80) for vip in vips], COUNT, timeout=30, interval=interval)
+
+
+def pause(lab, vip, seconds):
+    """Pauses the VIP's owner for at least as long as the failover takes. Returns the old and the new owner."""
+    old = wait_owner(lab, vip)
+    with old.paused():
+        end = time.monotonic() + seconds
+        lab.wait(lambda: lab.cluster.client().neighbor(vip) != old.mac, TIMEOUT, "the failover")
+        time.sleep(max(0, end - time.monotonic()))
+    return old, wait_owner(lab, vip)
+
+
+def assert_all_reset(streams):
+    assert len(streams.broken) == COUNT and not [why for _, why in streams.broken.values() if why.startswith("no reply")]
+
+
+def drain(lab, vips):
+    with connections(lab, vips) as streams:
+        set_label(lab, move(lab, vips[0]), None)
+    assert_all_reset(streams)
+
+
+def test_drain_needs_no_rules(lab):
+    drain(lab, expose(lab))
+    assert not any(map(our_tables, lab.cluster.nodes))
+
+
+@pytest.mark.full
+def test_dead_owner(lab):
+    """The connections get their reset when the node can no longer be paused, and no rule for forwarding stays."""
+    vips = expose(lab, externalTrafficPolicy="Local", pods=1)
+    owner = wait_owner(lab, vips[0])
+    with connections(lab, vips) as streams:
+        owner.kill()
+        lab.wait(lambda: len(streams.broken) == COUNT, TIMEOUT, "the end of all connections")
+    assert_all_reset(streams)
+    assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
+    owner.start()
+    wait_installed(lab.cluster)
+    lab.wait(lambda: lab._ready_backends("web") == 3, TIMEOUT, "the pods")
+    wait_no_rules(lab)
+
+
+@pytest.mark.full
+def test_other_subnet_gets_a_reset(lab):
+    """The connections are reset while their node is still paused."""
+    vips, gateway = expose(lab, externalTrafficPolicy="Local", pods=1), lab.cluster.client("gateway")
+    gateway.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1, "net.ipv4.conf.all.send_redirects": 0,
+                        "net.ipv4.conf.eth0.send_redirects": 0})
+    with contextlib.ExitStack() as stack:
+        for node in lab.cluster.nodes:
+            node.leave_subnet(gateway)
+            stack.callback(node.return_to_subnet)
+        time.sleep(4)
+        owner = wait_owner(lab, vips[0])
+        with connections(lab, vips[:1]) as streams, owner.paused():
+            lab.wait(lambda: streams.broken, TIMEOUT, "a reset")
+            assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
+        assert_all_reset(streams)
+    wait_no_rules(lab)
+
+
+@pytest.mark.parametrize("seconds", [1, pytest.param(5, marks=pytest.mark.full)])
+def test_pause(lab, seconds):
+    vips = expose(lab)
+    with connections(lab, vips) as streams, requests(lab, vips) as load:
+        old, new = pause(lab, vips[0], seconds)
+    assert not streams.broken and not load.failed()
+    assert new is not old and counters(new)["forwarded"] > 0
+    if seconds == 1:
+        lab.wait(lambda: [node for node in lab.cluster.nodes if our_tables(node)] == [node for node in lab.cluster.nodes if node in (old, new)],
+                 TIMEOUT, "rules on only the old and the new owner")
+
+
+@pytest.mark.full
+def test_drain_beside_forwarded_flows(lab):
+    """The rules of the earlier pauses do not apply to another VIP."""
+    drain(lab, expose(lab))
+
+
+@pytest.mark.full
+def test_repeated_pauses(lab):
+    vips = expose(lab)
+    with contextlib.ExitStack() as stack:
+        groups = []
+        for _ in range(3):
+            groups.append(stack.enter_context(connections(lab, vips)))
+            pause(lab, vips[0], 2)
+    assert not [group.broken for group in groups if group.broken]
+
+
+@pytest.mark.full
+def test_previous_owners_speaker_is_replaced(lab):
+    vips = expose(lab)
+    with connections(lab, vips) as streams:
+        old, _ = pause(lab, vips[0], 1)
+        pod = lab.speaker(old.name)["pod"]
+        lab.api.delete("Pod", pod, SYSTEM)
+        lab.wait(lambda: (lab.speaker(old.name) or {"pod": pod})["pod"] != pod, TIMEOUT, "the new speaker")
+        wait_installed(lab.cluster)
+    assert not streams.broken
+
+
+@pytest.mark.full
+def test_source_guard_gets_a_reset(lab):
+    """The switch drops the copies, because they have the client's source IP."""
+    vips = expose(lab)
+    with contextlib.ExitStack() as stack:
+        for node in lab.cluster.nodes:
+            stack.enter_context(cni.rules(lab.cluster.lan.ns, f"ingress device {node.port}", f"ip saddr {lab.cluster.client().ip4} drop", "netdev"))
+        with connections(lab, vips[:1]) as streams:
+            pause(lab, vips[0], 1)
+    assert_all_reset(streams)
+
+
+def test_rollout(lab):
+    """The pod moves twice in quick succession, so the first pod's connections reach it from a third node."""
+    def roll_to(node):
+        container = {"name": "web", "image": "backend", "readinessProbe": {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 1},
+                     "lifecycle": {"preStop": {"sleep": {"seconds": TIMEOUT}}}}
+        pod = {"nodeSelector": {"kubernetes.io/hostname": node.name}, "terminationGracePeriodSeconds": TIMEOUT, "containers": [container]}
+        lab.cluster.apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "rolling", "namespace": lab.namespace},
+                           "spec": {"selector": {"matchLabels": {"app": "rolling"}}, "template": {"metadata": {"labels": {"app": "rolling"}}, "spec": pod}}})
+
+    roll_to(lab.cluster.nodes[0])
+    vips = expose(lab, "rolling", pods=1, externalTrafficPolicy="Local")
+    with contextlib.ExitStack() as stack:
+        load, groups = stack.enter_context(requests(lab, vips)), []
+        for node in lab.cluster.nodes[1:]:
+            groups.append(stack.enter_context(connections(lab, vips, interval=0.01)))
+            roll_to(node)
+            lab.wait(lambda node=node: all(lab.cluster.client().neighbor(vip) == node.mac for vip in vips), TIMEOUT, "the move")
+    assert not load.failed() and not [group.broken for group in groups if group.broken]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("spec,survives", [({"enabled": True}, True), ({"keepConnections": False}, False)])
+def test_settings(lab, spec, survives):
+    replace_speakers(lab, {"dataPlane": {"enabled": None, "keepConnections": None, **spec}})
+    assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
+    vips = expose(lab)
+    with connections(lab, vips) as streams:
+        pause(lab, vips[0], 2)
+    assert len(streams.broken) == (0 if survives else COUNT)
