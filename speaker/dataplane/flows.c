@@ -179,9 +179,11 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	flow_match_flag(n, FLAG_SYN);
 	nft_rule_end_with(n, NFT_RETURN, NULL);
 
+	/* This is a copy that has lost its mark. A pod here would reset the connection. */
 	nft_rule_begin(n, "misdirected");
 	mark_match_ttl(n);
-	nft_rule_end_with(n, NFT_RETURN, NULL);
+	nft_count(n, flow_counter_names[FLOW_UNKNOWN]);
+	nft_rule_end_with(n, NF_DROP, NULL);
 	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6 ? 1 : 0], "misdirected");
 
 	add_give_up(n, v);

@@ -56,7 +56,7 @@ void mark_set_ttl(struct nft *n)
 
 void mark_match_ttl(struct nft *n)
 {
-	static const uint8_t high_bits = 0xf0, zero;
+	static const uint8_t high_bits = 0xfc, zero;
 
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, NFT_TTL_OFFSET(n), 1, SCRATCH);
 	nft_bitwise(n, SCRATCH, &high_bits, &zero, 1);

@@ -39,7 +39,7 @@ void mark_send_copy(struct nft *n, enum mark mark, uint32_t address);
  * limit that a client's packet has only after 48 hops.
  */
 void mark_set_ttl(struct nft *n);
-/* Continues the rule only if the segment has that TTL, or has lost up to 15 of it. */
+/* Continues the rule only if the segment has that TTL, or has lost up to 3 of it. */
 void mark_match_ttl(struct nft *n);
 
 /*

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""keepConnections is never worse than off: the real rules in plain namespaces, under conditions that a seed draws.
+"""Flow forwarding is never worse than off: the real rules in plain namespaces, under conditions that a seed draws.
 
 METALLB_FLOWS_SEEDS=FIRST-LAST selects other seeds.
 """
@@ -10,6 +10,7 @@ import dataclasses
 import json
 import os
 import random
+import re
 import select
 import socket
 import struct
@@ -19,7 +20,7 @@ from tests.cluster.netns import Bridge, Netns
 from tests.e2e.data_plane.raw_frames import checksum
 from tests.support.bgp.probe import Probe
 
-FIRST, LAST = map(int, os.environ.get("METALLB_FLOWS_SEEDS", "0-27").split("-"))
+FIRST, LAST = map(int, os.environ.get("METALLB_FLOWS_SEEDS", "0-55").split("-"))
 EVENTS = "move", "lost entry", "lost entry and move", "owner dies", "owner pauses", "owner's link fails", "owner's filter drops"
 NODES, FRONT, PODS = 0, 1, 10  # numbers of subnets
 CLIENT, VIP = 99, 100  # numbers of hosts
@@ -36,6 +37,9 @@ class Conditions:
     host_network: bool  # The pods listen on the node IPs.
     down_peer: bool  # A further node has just gone Down.
     unpublished: list  # the nodes that send copies from another MAC address
+    on_demand: bool = False  # the default: only node 1 asks, and only node 0 has rules for its copies
+    cleared_mark: bool = False  # The switch clears the urgent pointer.
+    over_limit: bool = False  # Other segments have used up the rate limit.
 
     @classmethod
     def draw(cls, seed):
@@ -43,11 +47,13 @@ class Conditions:
         event, nodes = EVENTS[seed % len(EVENTS)], rng.randint(2, 4)
         ipv6, second, strict, host_network, down_peer, bonds = (rng.random() < 0.5 for _ in range(6))
         unpublished = rng.sample(range(nodes), rng.randint(1, nodes)) if bonds else []
-        return cls(event, nodes, ipv6, second or event == "owner's link fails", strict, host_network, down_peer, unpublished)
+        extra = seed // len(EVENTS) % 8  # Each event meets each combination.
+        return cls(event, nodes, ipv6, second or event == "owner's link fails", strict, host_network, down_peer, unpublished,
+                   bool(extra & 1), extra >> 1 == 2, extra >> 1 == 3)
 
     def must_survive(self):
         """Returns whether the feature promises that the connection survives its move from node 0 to node 1."""
-        blocked = (self.strict and self.second_interface) or {0, 1} & set(self.unpublished)
+        blocked = (self.strict and self.second_interface) or {0, 1} & set(self.unpublished) or self.cleared_mark or self.over_limit
         return self.event in ("move", "owner pauses") and not blocked
 
 
@@ -114,9 +120,10 @@ class Site:
         return self.keep(pod.call(lambda: socket.create_server(("", 8080), family=self.af)))
 
     def watch_copies(self):
-        """Makes the switch count the segments that the nodes send to the VIP, and imitate balance-alb bonds."""
+        """Makes the switch count the segments that the nodes send to the VIP, and imitate balance-alb bonds and firewalls."""
         chains = (f"""chain port{i + 1} {{ type filter hook ingress device port{i + 1} priority 0
             {self.family} daddr {self.vip} counter name copies {f"ether saddr set 02:aa:00:00:00:0{i}" if i in self.c.unpublished else ""}
+            {f"{self.family} daddr {self.vip} tcp urgptr != 0 tcp urgptr set 0" if self.c.cleared_mark else ""}
             }}\n""" for i in range(self.c.nodes))
         self.switches[NODES].ns.run(["nft", "-f", "-"], input=f"table netdev switch {{ counter copies {{}}\n{''.join(chains)}}}")
 
@@ -127,9 +134,21 @@ class Site:
     def update(self, dead=(), paused=False, down_link=""):
         """Gives the nodes the view that their speakers would have. `down_link` is an interface of node 0."""
         for i, probe in enumerate(self.probes):
-            peers = [{"ip": self.address(NODES, k + 1), "mac": self.mac(NODES, k)} for k in range(self.c.nodes) if k not in (i, *dead)]
+            peers = [{"ip": self.address(NODES, k + 1), "mac": self.mac(NODES, k)} for k in self.peers_of(i) if k not in dead]
             if i not in dead:
-                probe.request("view", vip=self.vip, peers=peers, paused=paused, down=down_link if i == 0 else "")
+                probe.request("view", vip=self.vip, peers=peers, paused=paused and (i == 1 or not self.c.on_demand),
+                              down=down_link if i == 0 else "", onDemand=self.c.on_demand, moved=i == 1)
+                if self.c.over_limit:
+                    self.use_up_limit(self.nodes[i])
+
+    def peers_of(self, i):
+        return [k for k in range(self.c.nodes) if k != i and (not self.c.on_demand or {i, k} == {0, 1})]
+
+    def use_up_limit(self, node):
+        """Makes the rule with the limit for all VIPs match every segment, as a flood would, but without its CPU time."""
+        listed = node.run(["nft", "-a", "list", "chain", self.family, "metallb-flows", "flood"], check=False).stdout
+        if found := re.search(r"^\s*limit rate over \S+ burst \d+ packets (.*) # handle (\d+)$", listed, re.MULTILINE):
+            node.run(["nft", f"replace rule {self.family} metallb-flows flood handle {found[2]} {found[1]}"])
 
     def announce(self, node):
         self.client.ip(f"neighbor replace {self.vip} lladdr {self.mac(self.front, node)} dev eth0")
@@ -201,14 +220,16 @@ def fate_of_connection(site):
     return finish_exchange(client, server)
 
 
-def copies_of_strays(site):
-    """Sends a late RST and an ACK that belong to no connection. Returns how many segments the nodes then send."""
+def copies_of_strays(site, least):
+    """Sends node 1 a late RST and an ACK that belong to no connection. Returns how many segments the nodes then send."""
+    site.announce(1)
     site.send_stray(0x04, 1001)
     site.send_stray(0x10, 1002)
     deadline = time.monotonic() + HANG_S
-    while site.copies() < 2 * (site.c.nodes - 1) and time.monotonic() < deadline:
+    while site.copies() < least and time.monotonic() < deadline:
         time.sleep(0.05)
     time.sleep(0.3)
+    site.announce(0)
     return site.copies()
 
 
@@ -219,7 +240,8 @@ def check(seed):
         site = Site(stack, conditions, feature=True)
         stack.callback(site.switches[NODES].ns.ip, "link set br0 down")  # ends a storm
         # Each stray causes one query for each peer, and the ACK also one reply from each peer.
-        copies, peers = copies_of_strays(site), conditions.nodes - 1
+        peers = 0 if conditions.over_limit else len(site.peers_of(1))
+        copies = copies_of_strays(site, 2 * peers)
         if not 2 * peers <= copies <= 3 * peers:
             return f"seed {seed}: two stray segments caused {copies} frames under {conditions}"
         fate = fate_of_connection(site)

@@ -4,8 +4,10 @@
 node1 owns the VIPs, and node3 loses its speaker.
 """
 
+import concurrent.futures
 import contextlib
 import signal
+import threading
 import time
 
 import pytest
@@ -28,9 +30,19 @@ def _lab():
 def undisturbed(lab):
     """Asserts that no request fails and no UDP flow changes its pod during the block."""
     with contextlib.closing(UdpFlows(lab.cluster.client(), lab.vips[0], 40)) as flows, OneWayFlows(lab, lab.vips[1]) as one_way:
-        before = flows.pods(), one_way.nodes()
-        with requests(lab, lab.vips) as load:
-            yield
+        before, done = (flows.pods(), one_way.nodes()), threading.Event()
+
+        def watch():  # Conntrack forgets an idle flow after 30 s.
+            while not done.wait(1):
+                assert (flows.pods(), one_way.nodes()) == before
+
+        with requests(lab, lab.vips) as load, concurrent.futures.ThreadPoolExecutor() as pool:
+            watching = pool.submit(watch)
+            try:
+                yield
+            finally:
+                done.set()
+        watching.result()
         assert load.requests and not load.failed()
         assert (flows.pods(), one_way.nodes()) == before
 

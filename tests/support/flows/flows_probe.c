@@ -3,7 +3,10 @@
  * Keeps the flow forwarding rules for port 80 of one VIP in the current network namespace. Each
  *line on stdin replaces the view:
  *
- *	{"vip": IP, "paused": BOOL, "down": INTERFACE, "peers": [{"ip": IP, "mac": MAC}...]}
+ *	{"vip": IP, "paused": BOOL, "down": INTERFACE, "peers": [{"ip": IP, "mac": MAC}...],
+ *	 "onDemand": BOOL, "moved": BOOL}
+ *
+ * On demand, the table exists only while there is a peer or `paused` is set.
  */
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/reconciler.h"
@@ -41,7 +44,11 @@ static const char *apply(struct reconciler *table, json_object *o)
 			return "invalid peer";
 	if (!get_ip(o, "vip", &vip.ip))
 		return "invalid VIP";
-	int r = reconciler_apply(table, flows_build(&v), 0);
+	v.on_demand = flag(o, "onDemand");
+	v.moved = &vip.ip;
+	v.n_moved = flag(o, "moved");
+	bool needed = !v.on_demand || v.n_peers > 0 || v.peer_paused;
+	int r = reconciler_apply(table, needed ? flows_build(&v) : NULL, 0);
 
 	return r < 0 ? strerror(-r) : "";
 }
