@@ -17,10 +17,8 @@ static bool file_has_line(const char *path, const char *line)
 	char text[64];
 	bool found = false;
 
-	while (f && !found && fgets(text, sizeof(text), f)) {
-		text[strcspn(text, "\n")] = '\0';
+	while (f && !found && fgets(text, sizeof(text), f))
 		found = strcmp(text, line) == 0;
-	}
 	if (f)
 		fclose(f);
 	return found;
@@ -38,8 +36,8 @@ static bool has_kube_proxy(struct nfnetlink *netlink)
 	       nfnetlink_exists(netlink, NFPROTO_IPV6, "nat", "KUBE-SERVICES") ||
 	       nfnetlink_exists(netlink, NFPROTO_IPV4, "kube-proxy", "services") ||
 	       nfnetlink_exists(netlink, NFPROTO_IPV6, "kube-proxy", "services") ||
-	       (!cilium && (file_has_line("/proc/net/ip_tables_names", "nat") ||
-			    file_has_line("/proc/net/ip6_tables_names", "nat")));
+	       (!cilium && (file_has_line("/proc/net/ip_tables_names", "nat\n") ||
+			    file_has_line("/proc/net/ip6_tables_names", "nat\n")));
 }
 
 const char *proxy_check(struct nfnetlink *netlink)
