@@ -22,6 +22,7 @@
 #include <stdio.h>
 
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/sources.h"
@@ -65,6 +66,14 @@ static void load_client(struct nft *n, const struct nft_family *f, uint8_t proto
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, tcp ? 4 : 0, tcp ? 4 : 2, client + f->len / 4);
 }
 
+/* Matches if the bits `mask` of the conntrack status have this value. */
+static void match_status(struct nft *n, uint32_t mask, uint32_t value)
+{
+	nft_ct(n, NFT_CT_STATUS, REG);
+	nft_bitwise(n, REG, &mask, &(uint32_t){0}, sizeof(mask));
+	nft_cmp(n, true, REG, &value, sizeof(value));
+}
+
 /* Matches if the IP at `offset` is a dead endpoint of the connection's port. Loads the port key. */
 static void match_stale(struct nft *n, const struct nft_family *f, uint32_t offset)
 {
@@ -81,13 +90,9 @@ static void match_stale(struct nft *n, const struct nft_family *f, uint32_t offs
  */
 static void add_scheduled(struct nft *n, const struct nft_family *f, uint8_t protocol)
 {
-	static const uint32_t confirmed = IPS_CONFIRMED, zero = 0;
-
 	nft_rule_begin(n, "scheduled");
 	nft_match_protocol(n, true, protocol);
-	nft_ct(n, NFT_CT_STATUS, REG);
-	nft_bitwise(n, REG, &confirmed, &zero, sizeof(zero));
-	nft_cmp(n, true, REG, &zero, sizeof(zero));
+	match_status(n, IPS_CONFIRMED, 0);
 	ruleset_match_lease(n, true);
 	match_stale(n, f, f->destination);
 	load_client(n, f, protocol);
@@ -96,6 +101,19 @@ static void add_scheduled(struct nft *n, const struct nft_family *f, uint8_t pro
 		nft_dynset(n, SET_RECENT, NFT_DYNSET_OP_UPDATE, REG, 0, RECENT_MS);
 	nft_dynset(n, SET_ATTEMPTS, NFT_DYNSET_OP_UPDATE, REG, 0, ATTEMPT_MS);
 	nft_rule_end_with(n, protocol == IPPROTO_TCP ? NF_DROP : NF_ACCEPT, NULL);
+}
+
+/* Drops the error with which a local firewall rejects a retry, so that the client tries again. */
+static void add_rejected(struct nft *n)
+{
+	nft_rule_begin(n, "scheduled");
+	match_status(n, IPS_CONFIRMED | IPS_DST_NAT, IPS_DST_NAT);
+	nft_ct(n, NFT_CT_DIRECTION, REG);
+	nft_cmp(n, true, REG, &(uint8_t){IP_CT_DIR_REPLY}, 1);
+	nft_ct_original_destination(n, REG);
+	nft_lookup(n, SET_VIPS, true, REG, 0);
+	ruleset_match_lease(n, true);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 static void add_attempts(struct nft *n, const struct nft_family *f)
@@ -111,6 +129,7 @@ static void add_attempts(struct nft *n, const struct nft_family *f)
 	nft_add_base_chain(n, "scheduled", "filter", NF_INET_POST_ROUTING, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(protocols); i++)
 		add_scheduled(n, f, protocols[i]);
+	add_rejected(n);
 
 	nft_add_base_chain(n, "replied", "filter", NF_INET_PRE_ROUTING, BEFORE_DNAT);
 	nft_rule_begin(n, "replied");

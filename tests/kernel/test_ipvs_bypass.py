@@ -215,9 +215,10 @@ def test_source_ranges(site, kind):
 
 
 @both_protocols
-def test_forward_firewall(site, kind):
+@pytest.mark.parametrize("verdict", ["drop", "reject"])
+def test_forward_firewall(site, kind, verdict):
     """IPVS needs no permission to forward a client's packet. The results are those without the bypass."""
-    site.add_firewall("forward", "ct state new drop")
+    site.add_firewall("forward", f"ct state new {verdict}")
     assert site.requests(DEAD, kind) == {LIVE: HALF, None: HALF}
     assert site.requests(SUSPECT, kind) == {LIVE: HALF, WORKING: HALF}
 
