@@ -3,13 +3,17 @@
 
 import contextlib
 import socket
+import subprocess
+import sys
 import time
 
 import pytest
 
 from tests.cluster import Cluster, traffic
+from tests.cluster.images import PROJECT
 from tests.e2e.bgp.bgp_lab import MY_ASN, peer
-from tests.e2e.data_plane.dataplane import peers, set_keep_connections
+from tests.e2e.data_plane.dataplane import backends, peers, set_keep_connections
+from tests.e2e.data_plane.spread import UdpFlows, udp_pods
 from tests.e2e.lab import SYSTEM, Lab, install
 from tests.support.bgp.routers import Frr
 
@@ -18,15 +22,15 @@ PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080
 LISTEN_PORT = 1179
 
 
-@pytest.fixture(name="lab", scope="module")
-def lab_fixture():
+@contextlib.contextmanager
+def started_lab(heartbeat_timeout, keep_connections):
     """Starts the cluster and creates all Services up front, because GuestNode.join() stops the EndpointSlice controller."""
     with Cluster(nodes=1, faults=False) as cluster:
         install(cluster)
         # An emulated node can stall for longer than the default heartbeatTimeout.
-        settings = {"heartbeatTimeout": "10s", "bgpListenPort": LISTEN_PORT}
+        settings = {"heartbeatTimeout": heartbeat_timeout, "bgpListenPort": LISTEN_PORT}
         cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": settings}}, SYSTEM)
-        set_keep_connections(cluster, True)
+        set_keep_connections(cluster, keep_connections)
         lab = Lab(cluster)
         lab.backend("web", replicas=1)
         for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"]), ("vrf", [f"{VRF_VIP}/32"])):
@@ -35,6 +39,12 @@ def lab_fixture():
             lab.service(name, {"metallb.io/address-pool": name}, selector={"app": "web"}, ipFamilyPolicy=policy, ports=PORTS)
             lab.wait_addresses(name, 1 if addresses else 2)
         lab.l2("lan", ipAddressPools=["lan"])
+        yield lab
+
+
+@pytest.fixture(name="lab", scope="module")
+def lab_fixture():
+    with started_lab("10s", keep_connections=True) as lab:
         yield lab
 
 
@@ -154,3 +164,53 @@ def check_vrf(lab, guest):
         guest.wait(lambda: router.curl(BGP_VIP), f"an HTTP reply from {BGP_VIP}")
     lab.l2("vrf", ipAddressPools=["vrf"], interfaces=["eth4"], nodeSelectors=only(guest))
     guest.wait(lambda: router.curl(VRF_VIP), f"an HTTP reply from {VRF_VIP}")
+
+
+def add_endpoint(lab, service, node, ips):
+    """Creates the EndpointSlices for a pod with these IPv4 and IPv6 addresses, because their controller has stopped."""
+    for kind, ip in zip(("IPv4", "IPv6"), ips):
+        lab.api.request("POST", f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices", {
+            "metadata": {"name": f"{service}-{node.name}-{kind.lower()}", "labels": {"kubernetes.io/service-name": service}},
+            "addressType": kind,
+            "ports": [{"name": port["name"], "protocol": port["protocol"], "port": 8080} for port in PORTS],
+            "endpoints": [{"addresses": [ip], "nodeName": node.name, "conditions": {"ready": True}}],
+        })
+
+
+@pytest.fixture(name="guest_pod", scope="module")
+def guest_pod_fixture(lab, guest):
+    """Adds an endpoint on the guest to the Service "lan", and yields the hostname that the endpoint replies with. The
+    endpoint's HTTP server runs on the host and routes its replies through the guest.
+    """
+    pod, client = lab.cluster.client("pod"), lab.cluster.client()
+    for peer_ip, gateway in zip((client.ip4, client.ip6), guest.addresses):
+        pod.run(["ip", "route", "add", peer_ip, "via", gateway])
+    add_endpoint(lab, "lan", guest, (pod.ip4, pod.ip6))
+    with subprocess.Popen([*pod.prefix, sys.executable, PROJECT / "tests/cluster/images/backend.py"]) as server:
+        try:
+            yield guest.wait(lambda: pod.curl(pod.ip4, 8080), "the server").split()[0]
+        finally:
+            server.kill()
+
+
+def wait_backends(lab, guest, count):
+    def reached(address):
+        with contextlib.suppress(OSError):  # kube-proxy does not change IPVS and iptables atomically.
+            return len(backends(lab.cluster.client(), address)) == count
+        return False
+
+    guest.wait(lambda: all(map(reached, lab.addresses("lan"))), f"replies from {count} pod(s)")
+
+
+def assert_bypasses_dead_node(lab, guest, guest_pod):
+    """Powers off the other node, which also runs the operator. The guest must own the VIPs, with replies from both pods."""
+    client, addresses = lab.cluster.client(), lab.addresses("lan")
+    with contextlib.ExitStack() as stack:
+        flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
+        assert all(len(set(udp_flows.pods())) == 2 for udp_flows in flows)
+        lab.cluster.nodes[0].kill()
+        guest.wait(lambda: "updated the bypass" in guest.log(), "the bypass")
+        assert all(backends(client, address) == {guest_pod} for address in addresses)
+        # A UDP flow that got replies stays with its pod for 6 s. Only the speaker can move it: no controller removes the endpoint.
+        guest.wait(lambda: all(map(udp_pods, flows)), "replies on all UDP sockets")
+        assert all(set(udp_flows.pods()) == {guest_pod} for udp_flows in flows)

@@ -6,26 +6,23 @@ on the host's kernel. The guest boots once for all tests.
 import contextlib
 import json
 import socket
-import subprocess
-import sys
 import time
 
 import pytest
 
 from tests.cluster import traffic
-from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
 from tests.e2e.bgp.bgp_lab import MY_ASN, global_hops, host_prefix, paths, peer
 from tests.e2e.cli import plugin
 from tests.e2e.cli.doctor import PROXY
 from tests.e2e.data_plane.dataplane import backends, pings
 from tests.e2e.data_plane.return_gateway import client_behind, download, replies
-from tests.e2e.data_plane.spread import UdpFlows, remote_buckets, udp_pods
+from tests.e2e.data_plane.spread import remote_buckets
 from tests.e2e.lab import SYSTEM
 from tests.kernel import debian, vm
 from tests.kernel.checks import (  # noqa: F401
-    PORTS, announce_from, assert_keeps_connections, check_vlan, check_vrf, lab_fixture, only, responders, streams, wait_flow_rules,
-    wait_served,
+    PORTS, add_endpoint, announce_from, assert_bypasses_dead_node, assert_keeps_connections, check_vlan, check_vrf, guest_pod_fixture,
+    lab_fixture, only, responders, streams, wait_backends, wait_flow_rules, wait_served,
 )
 from tests.kernel.node import NICS, GuestNode
 from tests.support.bgp.routers import Frr
@@ -150,42 +147,6 @@ def test_ipvs_return_gateway(lab, guest):
     lab.api.patch("IPAddressPool", "lan", {"spec": {"returnGateways": None}}, SYSTEM)
 
 
-def add_endpoint(lab, service, node, ips):
-    """Creates the EndpointSlices for a pod with these IPv4 and IPv6 addresses, because their controller has stopped."""
-    for kind, ip in zip(("IPv4", "IPv6"), ips):
-        lab.api.request("POST", f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices", {
-            "metadata": {"name": f"{service}-{node.name}-{kind.lower()}", "labels": {"kubernetes.io/service-name": service}},
-            "addressType": kind,
-            "ports": [{"name": port["name"], "protocol": port["protocol"], "port": 8080} for port in PORTS],
-            "endpoints": [{"addresses": [ip], "nodeName": node.name, "conditions": {"ready": True}}],
-        })
-
-
-@pytest.fixture(name="guest_pod", scope="module")
-def _guest_pod(lab, guest):
-    """Adds an endpoint on the guest to the Service "lan", and yields the hostname that the endpoint replies with. The
-    endpoint's HTTP server runs on the host and routes its replies through the guest.
-    """
-    pod, client = lab.cluster.client("pod"), lab.cluster.client()
-    for peer_ip, gateway in zip((client.ip4, client.ip6), guest.addresses):
-        pod.run(["ip", "route", "add", peer_ip, "via", gateway])
-    add_endpoint(lab, "lan", guest, (pod.ip4, pod.ip6))
-    with subprocess.Popen([*pod.prefix, sys.executable, PROJECT / "tests/cluster/images/backend.py"]) as server:
-        try:
-            yield guest.wait(lambda: pod.curl(pod.ip4, 8080), "the server").split()[0]
-        finally:
-            server.kill()
-
-
-def wait_backends(lab, guest, count):
-    def reached(address):
-        with contextlib.suppress(OSError):  # kube-proxy does not change IPVS and iptables atomically.
-            return len(backends(lab.cluster.client(), address)) == count
-        return False
-
-    guest.wait(lambda: all(map(reached, lab.addresses("lan"))), f"replies from {count} pod(s)")
-
-
 def test_ipvs_spread_connections(lab, guest, guest_pod):
     """Connections that IPVS tracks survive when spreadConnections hashes them to the other node, and when the VIP moves."""
     guest.use_proxy("ipvs")
@@ -250,12 +211,4 @@ def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
     announce_from(lab, guest, guest)
     wait_backends(lab, guest, 2)
     guest.wait(lambda: all(pings(client, address) for address in addresses), "echo replies")
-    with contextlib.ExitStack() as stack:
-        flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
-        assert all(len(set(udp_flows.pods())) == 2 for udp_flows in flows)
-        lab.cluster.nodes[0].kill()
-        guest.wait(lambda: "updated the bypass" in guest.log(), "the bypass")
-        assert all(backends(client, address) == {guest_pod} for address in addresses)
-        # A UDP flow that got replies stays with its pod for 6 s. Only the speaker can move it: no controller removes the endpoint.
-        guest.wait(lambda: all(map(udp_pods, flows)), "replies on all UDP sockets")
-        assert all(set(udp_flows.pods()) == {guest_pod} for udp_flows in flows)
+    assert_bypasses_dead_node(lab, guest, guest_pod)

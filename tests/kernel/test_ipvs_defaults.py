@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A pause, a rollout and a dead node cost no traffic with the default settings, when one of two nodes runs kube-proxy in
+IPVS mode. Only heartbeatTimeout is longer, because that node is emulated.
+"""
+
+import pytest
+
+from tests.cluster import traffic
+from tests.cluster.markers import requires
+from tests.e2e.lab import SYSTEM
+from tests.kernel import debian, vm
+from tests.kernel.checks import (  # noqa: F401
+    announce_from, assert_bypasses_dead_node, guest_pod_fixture, started_lab, streams, wait_backends, wait_served,
+)
+from tests.kernel.node import NICS, GuestNode
+
+pytestmark = [pytest.mark.full, requires(vm.unavailable)]
+
+
+@pytest.fixture(name="lab", scope="module")
+def _lab():
+    with started_lab("2s", keep_connections=False) as lab:
+        yield lab
+
+
+@pytest.fixture(name="guest", scope="module")
+def _guest(lab):
+    cluster = lab.cluster
+    with vm.boot(cluster.lan.ns, cluster.state, NICS, debian.current_kernel()) as machine:
+        guest = GuestNode(cluster, machine)
+        guest.join()
+        guest.use_proxy("ipvs")
+        yield guest
+
+
+def set_policy(lab, guest, policy):
+    """Sets externalTrafficPolicy, and makes the guest the owner of the VIPs, which the other node may take over."""
+    lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": policy}}, lab.namespace)
+    announce_from(lab, guest, guest)
+    lab.api.patch("L2Advertisement", "lan", {"spec": {"nodeSelectors": None}}, SYSTEM)
+    wait_backends(lab, guest, 1 if policy == "Local" else 2)
+    wait_owner(lab, guest, guest)
+
+
+def wait_owner(lab, guest, node):
+    for address in lab.addresses("lan"):
+        wait_served(guest, lab.cluster.client(), address, node)
+
+
+def set_terminating(lab, node, terminating):
+    """Changes the node's endpoints as the EndpointSlice controller does for a pod that is deleted but still serves."""
+    path = f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices"
+    for item in lab.api.request("GET", f"{path}?labelSelector=kubernetes.io/service-name=lan")["items"]:
+        for endpoint in item["endpoints"]:
+            if endpoint["nodeName"] == node.name:
+                endpoint["conditions"] = {"ready": not terminating, "serving": True, "terminating": terminating}
+                lab.api.request("PUT", f"{path}/{item['metadata']['name']}", item)
+
+
+def test_pause(lab, guest, guest_pod):
+    address = lab.addresses("lan")[0]
+    set_policy(lab, guest, "Cluster")
+    with streams(lab, guest) as connections:
+        with traffic.ArpProbe(lab.cluster.client(), [address], interval=0.2) as probe:
+            guest.stall(4)
+        assert lab.cluster.nodes[0].mac in {mac for _, mac in probe.replies[address]}, "the VIP did not move"
+    assert not connections.broken
+
+
+def test_rollout(lab, guest, guest_pod):
+    """The VIPs leave the node of a terminating pod: first the IPVS node, and then the other one."""
+    native = lab.cluster.nodes[0]
+    set_policy(lab, guest, "Local")
+    for owner, successor in (guest, native), (native, guest):
+        try:
+            with streams(lab, guest) as connections:
+                set_terminating(lab, owner, True)
+                wait_owner(lab, guest, successor)
+        finally:
+            set_terminating(lab, owner, False)
+        assert not connections.broken, f"after the move to {successor.name}"
+
+
+def test_dead_node(lab, guest, guest_pod):
+    """This test must run last, because it leaves the other node powered off."""
+    set_policy(lab, guest, "Cluster")
+    assert_bypasses_dead_node(lab, guest, guest_pod)
