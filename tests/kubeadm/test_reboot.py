@@ -84,4 +84,4 @@ def test_reset_and_delete_the_node(kubeadm, admin):
         deleted = time.monotonic()
         admin.wait(lambda: not web_pods(kubeadm, node), "deletion of the node's pod")
         time.sleep(AFTERMATH_S)
-    assert_served(loads, deleted, 9)
+    assert_served(loads, deleted, 1)

@@ -25,6 +25,8 @@ def test_scenario_measures_its_rows(name):
     assert all(value > 0 for key, value in values.items() if key not in MAY_BE_ZERO), values
     assert values.get("no_hook_downloads", 1) > 0, "a pod that exits at once must break downloads"
     assert values.get("power_failed", 0) < 5, "the default bypass must avoid the dead node's pod"
+    assert values.get("reboot_failed", 0) < 5, "the default bypass must avoid the pod of a node that shuts down"
+    assert values.get("pause_broken", 0) == values.get("hook_downloads", 0) == 0, "connections must survive a pause and a rollout"
 
 
 @pytest.fixture(name="directory")
