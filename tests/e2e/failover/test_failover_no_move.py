@@ -190,10 +190,10 @@ def test_outsiders_send_records(testbed):
 
 @pytest.mark.full
 def test_doctor_recognizes_a_pause(testbed):
-    """Without keepConnections, a pause of the owner moves its VIPs and drops their connections."""
+    """A pause of the owner that outlasts the pause grace drops the connections of its VIPs."""
     def advises(_code, output):
-        return re.search(rf"^\w+ .*(?=.*{testbed.owner.name})(?=.*pause).*(\n.*)?keepConnections", output, re.M)
+        return re.search(rf"^\w+ .*(?=.*{testbed.owner.name})(?=.*pause).*(\n.*)?heartbeatTimeout", output, re.M)
 
     with cases.paused(testbed, testbed.owner):
-        time.sleep(2)
+        time.sleep(7)
     testbed.wait_plugin("doctor", advises, 30)
