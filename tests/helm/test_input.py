@@ -19,6 +19,9 @@ pytestmark = requires_helm()
 
 NUMBER = 20240131
 POOLS = "metallb.io/revision-pools"
+STRING_MAPS = """speaker.labels speaker.podAnnotations speaker.nodeSelector speaker.serviceAccount.annotations ipAddressPools.lan.labels
+    ipAddressPools.lan.annotations prometheus.podMonitor.annotations prometheus.podMonitor.additionalLabels
+    prometheus.prometheusRule.annotations prometheus.prometheusRule.noLeader.labels""".split()
 
 
 @both_helms
@@ -32,17 +35,27 @@ def test_errors_omit_passwords(fields, helm):
     assert "0240131" not in str(error.value)
 
 
+def render_maps(value, scalars, helm):
+    """Renders the chart with `value` in `scalars`, and under the key keyN in each of STRING_MAPS."""
+    values = {f"{path}.key{i}": value for i, path in enumerate(STRING_MAPS)} | dict.fromkeys(scalars, value)
+    values |= {"ipAddressPools.lan.addresses": ["192.0.2.0/28"], "prometheus.podMonitor.enabled": True, "prometheus.prometheusRule.enabled": True}
+    return run(values=nest(values), helm=helm)
+
+
+@both_helms
+def test_empty_values_stay_empty(helm):
+    text = render_maps(None, [], helm)
+    assert "<nil>" not in text
+    for i, path in enumerate(STRING_MAPS):
+        assert set(re.findall(rf'key{i}"?: (.*)', text)) == {'""'}, path
+
+
 @both_helms
 def test_integers_stay_integers(helm):
-    maps = """speaker.labels speaker.podAnnotations speaker.nodeSelector speaker.serviceAccount.annotations ipAddressPools.lan.labels
-        ipAddressPools.lan.annotations prometheus.podMonitor.annotations prometheus.podMonitor.additionalLabels
-        prometheus.prometheusRule.annotations prometheus.prometheusRule.noLeader.labels""".split()
     scalars = "image.tag loadBalancerClass speaker.secretName speaker.priorityClassName speaker.serviceAccount.name".split()
-    values = {f"{path}.key{i}": NUMBER for i, path in enumerate(maps)} | dict.fromkeys(scalars, NUMBER)
-    values |= {"ipAddressPools.lan.addresses": ["192.0.2.0/28"], "prometheus.podMonitor.enabled": True, "prometheus.prometheusRule.enabled": True}
-    text = run(values=nest(values), helm=helm)
+    text = render_maps(NUMBER, scalars, helm)
     assert "e+07" not in text and f'"metallb-c:{NUMBER}"' in text
-    for i, path in enumerate(maps):
+    for i, path in enumerate(STRING_MAPS):
         assert set(re.findall(rf'key{i}"?: (.*)', text)) == {f'"{NUMBER}"'}, path
     with pytest.raises(ChartError, match="put the number in quotes"):
         render({"speaker": {"podAnnotations": {"key": 2**53 + 1}}}, helm=helm)

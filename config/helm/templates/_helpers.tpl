@@ -138,9 +138,10 @@ Every template calls this first. Prints nothing.
 {{- end }}
 {{- end }}
 
-{{- /* A scalar as text. Helm reads the numbers in a values file as floating point, which toString prints as in 2.0240131e+07. */ -}}
+{{- /* A scalar as text, and nothing for null. Helm reads the numbers in a values file as floating point, which toString prints as in 2.0240131e+07. */ -}}
 {{- define "metallb.string" -}}
-{{- if not (kindIs "float64" .) }}{{ toString . }}
+{{- if kindIs "invalid" . }}
+{{- else if not (kindIs "float64" .) }}{{ toString . }}
 {{- else if lt (maxf . (mulf . -1)) 9007199254740992.0 }}{{ toJson . }}
 {{- else }}{{ fail (printf "Helm has rounded a number in the values to %v; put the number in quotes" .) }}
 {{- end }}
