@@ -36,6 +36,11 @@ def test_every_kind(helm):
     assert {obj["metadata"]["annotations"]["metallb.io/revision-pools"] for obj in found.values()} == {"lan=192.0.2.0/28 wan=2001:db8::/120"}
 
 
+def test_argo_cd_prunes_only_after_a_confirmation():
+    for name, obj in resources(VALUES).items():
+        assert "Prune=confirm" in obj["metadata"]["annotations"]["argocd.argoproj.io/sync-options"].split(","), name
+
+
 def test_revision_depends_only_on_the_resources():
     def revision(change):
         (label,) = {obj["metadata"]["labels"]["metallb.io/revision"] for obj in resources(VALUES | change).values()}

@@ -367,6 +367,39 @@ def test_guides_in_order(admin):
     admin.wait_for_http(L2_VIP)
 
 
+@pytest.mark.full
+@pytest.mark.parametrize("helm", [4, pytest.param(3, marks=requires(helm3_missing))])
+def test_renumber_and_switch_to_bgp_with_helm(admin, plain_router, helm):
+    renumber, switch = docs.steps("how-to/pools", "Renumber a pool"), docs.steps("how-to/helm", "Switch from layer 2 to BGP")
+    add_range, remove_range = docs.commands("how-to/pools", "Renumber a pool with Helm")
+    vip = "192.168.1.200"
+    if helm == 3:
+        admin.use_helm3()
+    admin.follow("getting-started", "Install with Helm")
+    admin.create_web()
+    for line in add_range, *renumber[2]:
+        admin.run(line)
+    for each in L2_VIP, vip:
+        admin.wait_for_http(each)
+    for line in *renumber[4], remove_range:
+        admin.run(line)
+    admin.wait_for_http(vip)
+
+    admin.run(*switch[1])
+    wait_for_bgp(admin, vip)
+    delete, upgrade = switch[3]
+    with traffic.Load(admin.cluster.router, [(vip, 80)], rate=10) as load:
+        with pytest.raises(CommandError, match="have no l2Advertisements.local, so"):
+            admin.run(upgrade)
+        admin.run(delete)
+        admin.run(upgrade)
+        admin.wait(lambda: not admin.cluster.api.list("ServiceL2Status", SYSTEM), "the end of the layer 2 announcement")
+    assert load.requests and not load.failed()
+    # The next upgrade must not restore the advertisement.
+    admin.follow("how-to/upgrade", "Upgrade with Helm")
+    assert not admin.cluster.api.list("L2Advertisement", SYSTEM) and admin.vip("web-new") == vip
+
+
 def kill_leader(admin):
     holder = admin.cluster.get("Lease", "metallb-controller", SYSTEM)["spec"]["holderIdentity"]
     (pod,) = [pod for pod in admin.cluster.pods(SYSTEM) if holder.startswith(pod["metadata"]["name"])]
@@ -477,6 +510,29 @@ def install_with_argo_cd(admin, argo, values):
     wait_for_argo_cd(admin)
 
 
+def push_values(admin, values):
+    (admin.clone / "metallb/values.yaml").write_text(yaml.safe_dump(values))
+    admin.follow(GITOPS, "Push a change")
+
+
+def pending_deletions(admin):
+    """Waits until the sync of the last commit asks for a confirmation, and returns KIND/NAME of what it would delete."""
+    revision = admin.run("git rev-parse HEAD").strip()
+
+    def is_waiting():
+        status = json.loads(admin.cluster.kubectl("-n", argocd.NAMESPACE, "get", "application", "metallb", "-o", "json"))["status"]
+        state = status.get("operationState", {})
+        if not status["sync"].get("revision") == state.get("syncResult", {}).get("revision") == revision:
+            return False
+        assert state["phase"] == "Running", state.get("message")
+        # The message first appears in the dry run, before the rest of the commit is applied.
+        is_applied = all(each.get("requiresPruning") or each["status"] == "Synced" for each in status["resources"])
+        return is_applied and "Waiting for pruning confirmation" in state.get("message", "")
+
+    admin.wait(is_waiting, "the request for a confirmation")
+    return admin.follow(GITOPS, "Review a deletion").split()
+
+
 def nftables_tables(admin):
     return [node.name for node in admin.cluster.nodes if "metallb" in node.shell("nft list tables")]
 
@@ -484,7 +540,6 @@ def nftables_tables(admin):
 @pytest.mark.full
 @requires(argocd.unavailable)
 def test_argo_cd_lifecycle(admin, frr, argo):
-    files = argo.clone / "metallb"
     values = yaml.safe_load(docs.yaml_example(GITOPS, "Add the chart"))
     bgp = {obj["kind"]: obj for obj in yaml.safe_load_all(docs.yaml_example("how-to/bgp", "Peer with a router"))}
     for key, kind in (("ipAddressPools", "IPAddressPool"), ("bgpAdvertisements", "BGPAdvertisement"),
@@ -502,14 +557,13 @@ def test_argo_cd_lifecycle(admin, frr, argo):
         wait_for_argo_cd(admin)
 
         values["l2Advertisements"]["renamed"] = values["l2Advertisements"].pop("local")
-        (files / "values.yaml").write_text(yaml.safe_dump(values))
-        admin.follow(GITOPS, "Push a change")
+        push_values(admin, values)
+        assert pending_deletions(admin) == ["L2Advertisement/local"]
+        admin.follow(GITOPS, "Confirm a deletion")
         wait_for_argo_cd(admin)
         assert not admin.cluster.get("L2Advertisement", "local", SYSTEM)
 
-    broken = values | {"speaker": {"resources": UNSTARTABLE}}
-    (files / "values.yaml").write_text(yaml.safe_dump(broken))
-    admin.follow(GITOPS, "Push a change")
+    push_values(admin, values | {"speaker": {"resources": UNSTARTABLE}})
     *wait_until_synced, _ = docs.commands(GITOPS, "Wait for the rollout")
     for line in wait_until_synced:
         admin.run(line)
@@ -530,6 +584,42 @@ def test_argo_cd_lifecycle(admin, frr, argo):
     assert_withdrawn(admin, bgp_vip)
     assert_chart_removed(admin, ["secret/tor-password"])
     assert not nftables_tables(admin)
+
+
+@pytest.mark.full
+@requires(argocd.unavailable)
+def test_argo_cd_deletes_a_pool_only_after_a_confirmation(admin, argo):
+    """Renames the pool as documented, and then misspells a key. The first confirmation must not cover the second deletion."""
+    steps = docs.steps("how-to/pools", "Rename, split or merge pools")
+    values = yaml.safe_load(docs.yaml_example(GITOPS, "Add the chart"))
+    install_with_argo_cd(admin, argo, values)
+    admin.create_web()
+
+    with traffic.Load(admin.cluster.client(), [(L2_VIP, 80)], rate=10) as load:
+        for change in {"l2Advertisements": {"local": {"ipAddressPools": ["local", "lan"]}}}, {"controller": {"replicas": 0}}:
+            values |= change
+            push_values(admin, values)
+            wait_for_argo_cd(admin)
+        admin.run(steps[2][1])
+        values["ipAddressPools"]["lan"] = values["ipAddressPools"].pop("local")
+        push_values(admin, values)
+        assert pending_deletions(admin) == ["IPAddressPool/local"]
+        admin.follow(GITOPS, "Confirm a deletion")
+        wait_for_argo_cd(admin)
+        assert L2_VIP in admin.run(*steps[4])
+        del values["controller"]
+        push_values(admin, values)
+        wait_for_argo_cd(admin)
+
+        values["ipAddresspools"] = values.pop("ipAddressPools")
+        push_values(admin, values)
+        assert pending_deletions(admin) == ["IPAddressPool/lan"]
+        for heading in "Cancel a deletion", "Roll back", "Push a change":
+            admin.follow(GITOPS, heading)
+        wait_for_argo_cd(admin)
+    assert load.requests and not load.failed()
+    assert [pool["metadata"]["name"] for pool in admin.cluster.api.list("IPAddressPool", SYSTEM)] == ["lan"]
+    admin.follow(GITOPS, "Uninstall")
 
 
 @pytest.mark.full

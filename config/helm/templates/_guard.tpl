@@ -38,14 +38,13 @@
 {{- fail (printf "%s: Helm 3 cannot write these resources while it replaces MetalLB; add them in a second upgrade" $key) }}
 {{- end }}
 {{- end }}
-{{- if .Release.IsUpgrade }}{{ include "metallb.guardOmission" . }}{{ end }}
 {{- include "metallb.guardFrrK8s" . }}
 {{- end }}
 
-{{- /* "true" if a pool in the cluster has assigned IPs. */ -}}
+{{- /* "true" if one of the live pools in the argument has assigned IPs. */ -}}
 {{- define "metallb.hasAssignedIPs" -}}
 {{- $unreported := false }}
-{{- range include "metallb.liveObjects" (dict "root" . "key" "ipAddressPools") | fromJson }}
+{{- range . }}
 {{- if not .status }}{{ $unreported = true }}{{ else if or .status.assignedIPv4 .status.assignedIPv6 }}true{{ end }}
 {{- end }}
 {{- /* A pool that was created while the operator is stopped has no status, but the speakers announce its IPs. */}}
@@ -57,33 +56,31 @@
 {{- end }}
 
 {{- /*
-Rejects an upgrade whose values omit all pools, all advertisements or all peers of the release while IPs are assigned.
+The error for values that omit a pool with assigned IPs, or the release's last resource of a kind, while IPs are assigned.
 Helm drops the previous values as soon as a command has --set or --values, unless a flag says otherwise.
 */ -}}
-{{- define "metallb.guardOmission" -}}
+{{- define "metallb.omissionError" -}}
 {{- $configuration := include "metallb.configuration" . | fromJson }}
+{{- $pools := include "metallb.liveObjects" (dict "root" . "key" "ipAddressPools") | fromJson }}
 {{- $omitted := list }}{{ $deleted := list }}
-{{- range $keys := list (list "ipAddressPools") (list "l2Advertisements" "bgpAdvertisements") (list "bgpPeers") }}
-{{- if not (pick $configuration (first $keys) (last $keys)) }}
-{{- range $key := $keys }}
-{{- with include "metallb.prunedNames" (dict "root" $ "key" $key) | fromJsonArray }}
-{{- $kind := printf "%s.metallb.io/" (lower $key) }}
-{{- $omitted = append $omitted $key }}
-{{- $deleted = append $deleted (print $kind (join (print " " $kind) .)) }}
+{{- /* The webhook denies the deletion of a resource in use, so each kind precedes those that it refers to. */}}
+{{- range $key := list "l2Advertisements" "bgpAdvertisements" "bgpPeers" "ipAddressPools" "bfdProfiles" "communities" }}
+{{- $kept := get $configuration $key | default dict }}
+{{- range $name := include "metallb.prunedNames" (dict "root" $ "key" $key) | fromJsonArray }}
+{{- $status := dig $name "status" dict $pools }}
+{{- $isUsedPool := and (eq $key "ipAddressPools") (or (not $status) $status.assignedIPv4 $status.assignedIPv6) }}
+{{- if or (not $kept) (and $isUsedPool (not (hasKey $kept $name))) }}
+{{- $omitted = append $omitted (print $key "." $name) }}
+{{- $deleted = append $deleted (printf "%s.metallb.io/%s" (lower $key) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- end }}
-{{- if $omitted }}
-{{- if include "metallb.hasAssignedIPs" . }}
-{{- $ns := .Release.Namespace }}
-{{- fail (list
-  (printf "The new values have no %s, so Helm would delete those of the release while Services use their IPs. Nothing was changed." (join ", " $omitted))
-  "To keep the release's values, add your --set and --values options to this command:"
-  (printf "  helm upgrade %s \"$CHART\" --namespace %s --reset-then-reuse-values" .Release.Name $ns)
-  "To delete the resources on purpose, which can take VIPs down, run this command before the upgrade:"
-  (printf "  kubectl -n %s delete %s" $ns (join " " $deleted)) | join "\n") }}
-{{- end }}
+{{- if and $omitted (include "metallb.hasAssignedIPs" $pools) -}}
+The new values have no {{ join ", " $omitted }}, so Helm would delete these resources while Services have IPs. Nothing was changed.
+To keep the release's values, add your --set and --values options to this command:
+  helm upgrade {{ .Release.Name }} "$CHART" --namespace {{ .Release.Namespace }} --reset-then-reuse-values
+To delete the resources on purpose, which can take VIPs down, run this command before the upgrade:
+  kubectl -n {{ .Release.Namespace }} delete {{ join " " $deleted }}
 {{- end }}
 {{- end }}
 

@@ -43,8 +43,8 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- range $name, $entry := $entries }}
 {{- $labels := include "metallb.selector" $ | fromYaml }}
 {{- include "metallb.overrideStrings" (dict "in" $labels "by" $entry.labels) }}
-{{- /* By default, Argo CD would delete a renamed advertisement before it creates the new one. */}}
-{{- $annotations := dict "argocd.argoproj.io/sync-options" "PruneLast=true" }}
+{{- /* Argo CD has no lookups to detect an omission. By default, it would also delete a renamed advertisement before it creates the new one. */}}
+{{- $annotations := dict "argocd.argoproj.io/sync-options" "Prune=confirm,PruneLast=true" }}
 {{- include "metallb.overrideStrings" (dict "in" $annotations "by" $entry.annotations) }}
 {{- $_ := set $labels "metallb.io/revision" $revision }}
 {{- $_ := set $annotations "metallb.io/revision-count" (toString $count) }}
@@ -79,5 +79,6 @@ advertisement changes last: after the objects that it refers to, and after the a
 {{- with $unprotected }}
 {{- fail (printf "The values name resources that this release did not create, and a rollback would delete them. First: kubectl -n %s annotate %s helm.sh/resource-policy=keep" $.Release.Namespace (join " " .)) }}
 {{- end }}
-{{- /* This error comes last, because its fix interrupts traffic until the next attempt succeeds. */}}
-{{- with $moves }}{{ fail (splitList "\n" . | first) }}{{ end }}
+{{- /* These errors come last and together, because their fix interrupts traffic until the next attempt succeeds. */}}
+{{- $omissions := and .Release.IsUpgrade (include "metallb.omissionError" .) }}
+{{- with list (splitList "\n" $moves | first) $omissions | compact }}{{ fail (join "\n" .) }}{{ end }}

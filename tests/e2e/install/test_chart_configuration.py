@@ -253,7 +253,8 @@ def test_move_addresses_with_helm(cluster, tmp_path, helm):
         set_value(release, "controller.replicas=0")
         shell(cluster, steps[2][1])
         (tmp_path / "values.yaml").write_text(json.dumps(advertised({new: ips}, old)))
-        assert MOVE in shell(cluster, f"! ({upgrade})")
+        error = shell(cluster, f"! ({upgrade})")
+        assert MOVE in error and f"have no ipAddressPools.{old}, so" in error
         wait_for_http(cluster, ips)
         shell(cluster, delete.replace("local", old))
         if fail:

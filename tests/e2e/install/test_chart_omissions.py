@@ -9,7 +9,7 @@ import pytest
 from tests.cluster import Cluster
 from tests.e2e.install.bare import bare_fixture, preassigned_ips, service  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture, shell  # noqa: F401
-from tests.e2e.install.helm_release import Release, bgp, layer2, serve_four, undisturbed
+from tests.e2e.install.helm_release import KINDS, Release, bgp, layer2, serve_four, undisturbed
 from tests.e2e.lab import SYSTEM
 from tests.helm import chart
 from tests.helm.inputs import tenants
@@ -41,7 +41,9 @@ def test_set_after_getting_started(cluster, helm):
     forgetful = f'{helm} upgrade metallb "$CHART" -n {SYSTEM} {change} {release.atomic} 2>&1'
     with undisturbed(cluster, ips):
         error = shell(cluster, f"! {forgetful}")
-        assert "no ipAddressPools, l2Advertisements" in error and release.run("history metallb") == history
+        assert "no l2Advertisements.local, ipAddressPools.local, so" in error and release.run("history metallb") == history
+        second = "--set 'ipAddressPools.second.addresses={192.0.2.8/29}' --set 'l2Advertisements.second.ipAddressPools={second}'"
+        assert "no ipAddressPools.local, so" in shell(cluster, f"! {forgetful} {second}")
         shell(cluster, f"{command(advice(error, 'helm'))} {change} --wait")
         assert release.objects() == objects and "logLevel: debug" in release.run("get values metallb")
     shell(cluster, advice(error, "kubectl"))
@@ -60,7 +62,7 @@ def release_fixture(control_plane, helm):
     release = Release(control_plane, helm)
     yield release
     release.run("uninstall metallb")
-    control_plane.kubectl("-n", SYSTEM, "delete", "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers.metallb.io", "--all")
+    control_plane.kubectl("-n", SYSTEM, "delete", KINDS, "--all")
     control_plane.kubectl("delete", "service", "web", "--ignore-not-found")
 
 
@@ -79,15 +81,35 @@ def test_each_omission(release):
     release.apply(values)
     report(release, ipv6=1)
     history = release.run("history metallb")
-    for keys in ["ipAddressPools"], ["l2Advertisements", "bgpAdvertisements"], ["bgpPeers"]:
-        assert f"have no {', '.join(keys)}, so" in release.error_of(without(values, *keys))
-    assert "have no bgpPeers" in release.error_of(values | {"bgpPeers": {"tor": None}})
+    for key, entries in without(values, *QUIET).items():
+        assert f"have no {key}.{next(iter(entries))}, so" in release.error_of(without(values, key))
+    assert "have no bgpPeers.tor, so" in release.error_of(values | {"bgpPeers": {"tor": None}})
     assert release.run("history metallb") == history
 
-    release.apply(without(values, "l2Advertisements") | {"bgpPeers": {"renamed": values["bgpPeers"]["tor"]}})
-    assert "bgppeer/renamed" in release.objects() and "l2advertisement/lan" not in release.objects()
+    release.apply(values | {"bgpPeers": {"renamed": values["bgpPeers"]["tor"]}})
+    assert "bgppeer/renamed" in release.objects() and "bgppeer/tor" not in release.objects()
     report(release)
     assert STAY not in release.apply(QUIET) and not release.objects()
+
+
+@chart.both_helms
+def test_one_of_several_pools(release):
+    pools = {name: [f"192.0.2.{host}"] for host, name in enumerate(["lan", "v4", "v6", "unused"], 1)}
+    release.apply(QUIET | layer2(**pools))
+    for name, counts in {"lan": {}, "v4": {"ipv4": 1}, "v6": {"ipv6": 1}, "unused": {}}.items():
+        report(release, name, **counts)
+    rest = QUIET | layer2(lan=pools["lan"])
+    error = release.error_of(rest)
+    assert "have no ipAddressPools.v4, ipAddressPools.v6, so" in error
+
+    # A move needs a deletion that interrupts traffic, so its error must not hide another one.
+    moved = release.error_of(QUIET | layer2(renamed=pools["v4"]))
+    assert "of IPAddressPool v4 in the cluster; to move" in moved and "ipAddressPools.v6" in moved
+    assert "have no" not in release.error_of(rest | {"bfdProfiles": {"typo": {"echo": True}}})
+
+    shell(release.cluster, advice(error, "kubectl"))
+    release.apply(rest)
+    assert release.objects() == ["ipaddresspool/lan", "l2advertisement/lan"]
 
 
 @chart.both_helms
@@ -112,7 +134,7 @@ def test_pool_without_a_status(release):
     release.apply(QUIET | LAN)
     service(release.cluster, "web", "192.0.2.8")
     release.cluster.kubectl("annotate", "service", "web", "metallb.io/ip-allocated-from-pool=old")
-    assert "have no ipAddressPools" in release.error_of(QUIET)
+    assert "have no ipAddressPools.lan, so" in release.error_of(QUIET | layer2(other=["192.0.2.1"]))
     release.cluster.kubectl("delete", "service", "web")
     release.apply(QUIET)
 
