@@ -56,6 +56,7 @@ def test_template_includes_every_crd(helm):
         return {obj["metadata"]["name"] for obj in objects(run(*args, values=values, helm=helm)) if obj["kind"] == "CustomResourceDefinition"}
 
     assert crds() == crds("--include-crds") > {f"{key.lower()}.metallb.io" for key in VALUES}
+    assert crds("--is-upgrade") == crds("--api-versions=metallb.io/v1beta1/IPAddressPool") == crds()
     assert crds(values={"crds": None}) == crds(values={"crds": {"enabled": None}}) == crds()
     assert not crds("--include-crds", values={"crds": {"enabled": False}})
 

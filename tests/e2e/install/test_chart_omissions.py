@@ -113,6 +113,25 @@ def test_one_of_several_pools(release):
 
 
 @chart.both_helms
+def test_preview(release):
+    """The release does not own the CRDs that `helm install` creates from charts/crds."""
+    release.apply(QUIET | LAN)
+    report(release, ipv4=1)
+    for line in docs.commands("how-to/helm", "Preview an upgrade"):
+        assert "kind: IPAddressPool" in shell(release.cluster, release.helm + line.removeprefix("helm"))
+    assert "have no l2Advertisements.lan" in release.error_of(QUIET, "--dry-run=server")
+
+    # Without lookups, an installation looks like Argo CD's `helm template`, which needs the CRDs. Only Helm 3 checks their owner then.
+    release.run("uninstall metallb")
+    if release.helm == "helm3":
+        assert "invalid ownership metadata" in release.error_of(QUIET | LAN, "--dry-run")
+    else:
+        release.apply(QUIET | LAN, "--dry-run")
+    release.apply(QUIET | LAN, "--dry-run=server")
+    release.apply(QUIET)
+
+
+@chart.both_helms
 def test_resources_that_helm_does_not_delete(release):
     cluster = release.cluster
     release.apply(QUIET)
