@@ -11,10 +11,11 @@
 #define WAIT_MIN (500 * USEC_PER_MSEC)
 #define WAIT_MAX (10 * USEC_PER_SEC)
 /* Repeating the request gets past an error or a stalled connection. */
-#define READ_INTERVAL    (500 * USEC_PER_MSEC)
-#define HANDOVER_TIMEOUT (1 * USEC_PER_SEC)     /* from the decision */
-#define EXIT_TIMEOUT     (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
-#define DRAIN_TIMEOUT    (25 * USEC_PER_SEC)    /* from the signal */
+#define READ_INTERVAL     (500 * USEC_PER_MSEC)
+#define UNREACHABLE_READS 2 /* The first may fail because its connection was stale. */
+#define HANDOVER_TIMEOUT  (1 * USEC_PER_SEC)     /* from the decision */
+#define EXIT_TIMEOUT      (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
+#define DRAIN_TIMEOUT     (25 * USEC_PER_SEC)    /* from the signal */
 
 static usec_t wait_time(const struct pod *pod)
 {
@@ -74,6 +75,9 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 {
 	const char *uid = result->ok ? kube_meta_str(result->body, "uid") : "";
 
+	/* A kubelet learns of a deletion from the API server, which stops with its node. */
+	if (is_pending(t) && result->status == 0 && ++t->n_unreachable == UNREACHABLE_READS)
+		decide(t, ctx, TERMINATION_SHUTDOWN, "the API server is unreachable", now);
 	if (!is_pending(t) || (!*uid && result->status != 404))
 		return;
 	const struct pod *pod = plan_own_pod(ctx);

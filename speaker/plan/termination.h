@@ -21,6 +21,7 @@ enum termination_cause {
 struct termination {
 	enum termination_cause cause; /* Once known, the cause does not change. */
 	bool pod_deleted;             /* TERMINATION_RESTART rests on evidence. */
+	unsigned n_unreachable;       /* reads of the pod that failed without an HTTP response */
 	usec_t begun_at, decided_at;
 	usec_t give_up_at; /* when to stop waiting for the API server */
 	usec_t read_at;    /* when to read the pod again */
@@ -33,7 +34,7 @@ void termination_begin(struct termination *t, const struct plan_context *ctx, us
  * speaker's pod. Earlier requests stay in flight, because the API server may only be slow.
  */
 bool termination_tick(struct termination *t, const struct plan_context *ctx, usec_t now);
-/* Evaluates the result of such a request. Failures other than 404 Not Found are no evidence. */
+/* Evaluates the result of such a request. HTTP errors other than 404 Not Found are no evidence. */
 void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 			  const struct kube_result *result, usec_t now);
 /* Returns when to call termination_tick(), or USEC_NEVER. */

@@ -370,6 +370,24 @@ static void test_termination_without_response(void **ctx)
 	}
 }
 
+/* The API server stops with the node's other containers. One failed request may be a stale
+ * connection. */
+static void test_termination_without_api_server(void **)
+{
+	struct lab *lab = lab_terminated(POD_RUNNING, OWN_NODE("True"));
+
+	pod_respond(lab, 0, "null");
+	run(lab, 500 * MS);
+	assert_undecided(lab);
+	pod_respond(lab, 0, "null");
+	assert_exits(lab, SESSIONS_SHUTDOWN);
+
+	lab = lab_terminated(POD_DELETED, OWN_NODE("True"));
+	pod_respond(lab, 0, "null");
+	pod_respond(lab, 0, "null");
+	assert_exits(lab, SESSIONS_ANNOUNCE);
+}
+
 static bool says_node_stops(const struct lab *lab)
 {
 	return health_self(plan_context(lab->plan)->health)->status.flags & FLAG_NODE_STOPPING;
@@ -1440,6 +1458,7 @@ int main(void)
 		cmocka_unit_test(test_readiness_awaits_passwords),
 		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_termination_without_response),
+		cmocka_unit_test(test_termination_without_api_server),
 		cmocka_unit_test(test_termination_with_slow_response),
 		cmocka_unit_test(test_node_stopping_flag),
 		cmocka_unit_test(test_termination_with_watch_event),
