@@ -134,7 +134,7 @@ static bool source_update(struct forwarding *f, const char *name, struct source 
 		return true;
 	}
 	s->lost_at = s->lost_at ?: node->state == NODE_DOWN ? node->since : now;
-	if (now >= s->lost_at + PAUSE_GRACE)
+	if (now >= s->lost_at + PAUSE_GRACE || node->state == NODE_STOPPED)
 		return false;
 	f->hold_until = MAX(f->hold_until, s->lost_at + PAUSE_GRACE);
 	return true;

@@ -204,6 +204,17 @@ static void test_source_shuts_down(void **)
 	expect_quiet();
 }
 
+/* A speaker that counts as stopped has been silent for the pause grace already. */
+static void test_source_loses_its_speaker(void **)
+{
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
+	pause_owner();
+	assert_true(forwarding_is_ready(f, &vip, "node2"));
+	status_set(1, PHASE_SHUTDOWN, CAPABLE);
+	run_for(100 * MS);
+	expect_quiet();
+}
+
 static void expect_plain_failover(void)
 {
 	run_for(100 * MS);
@@ -334,6 +345,7 @@ int main(void)
 		TEST(test_pause),
 		TEST(test_source_never_confirms),
 		TEST(test_source_shuts_down),
+		TEST(test_source_loses_its_speaker),
 		TEST(test_announced_shutdown),
 		TEST(test_owner_cannot_forward),
 		TEST(test_this_node_cannot_forward),
