@@ -200,7 +200,7 @@ def test_rolling_update_keeps_draining_connections(kubeadm, admin):
 
 
 def test_network_blip_with_mark_pods_not_ready(kubeadm, admin):
-    """Only node2 may announce "edge". The blip lasts for 1 s, or until the operator has marked an interchangeable pod."""
+    """Only node2 may announce "edge". The blip lasts until the operator has marked an interchangeable pod, which is longer than a client waits."""
     node, edge = kubeadm.node(2), "192.168.1.210"
     for app in "plain", "db":
         everyday.run_on_workers(kubeadm, app)
@@ -223,12 +223,12 @@ def test_network_blip_with_mark_pods_not_ready(kubeadm, admin):
         admin.wait(lambda: lease() != renewed, "a Lease renewal")
         kubeadm.lan.port_block(node.port, True)
         try:
-            time.sleep(1)
-            kubeadm.wait_for(marked, 8, "a marked pod", interval=0.05)
+            kubeadm.wait_for(marked, 12, "a marked pod", interval=0.05)
         finally:
             kubeadm.lan.port_block(node.port, False)
+        ended = time.monotonic()
         admin.wait(lambda: all(map(ready, kubeadm.pods("default"))), "the kubelet to restore readiness")
-    assert (marked(), load.failed()) == ({"plain"}, [])
+    assert (marked(), everyday.failures(load, since=ended - 1)) == ({"plain"}, [])
 
 
 class NameServer(traffic.Worker):

@@ -9,7 +9,7 @@ from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
 
 from . import node_loss
-from .admin import Admin
+from .admin import SYSTEM, Admin
 from .cluster import unavailable
 
 pytestmark = [requires(unavailable), pytest.mark.full]
@@ -74,8 +74,15 @@ def test_reboot(kubeadm, admin, worker, until_not_ready):
 def test_reset_and_delete_the_node(kubeadm, admin):
     """`kubeadm reset` kills the speaker, which announces nothing. The node's pod stays ready until the garbage collector deletes it.
 
+    The BGPPeer loses its graceful restart first, with which the router would retain a killed speaker's routes.
     This test must run last, because the node does not join again.
     """
+    peer = kubeadm.get("BGPPeer", "tor", SYSTEM)
+    kubeadm.kubectl("-n", SYSTEM, "delete", "bgppeer", "tor")
+    admin.wait(lambda: not node_loss.next_hops(admin, node_loss.BGP_VIP), "the end of the sessions")
+    kubeadm.apply({"apiVersion": peer["apiVersion"], "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM},
+                   "spec": {**peer["spec"], "enableGracefulRestart": False}})
+    node_loss.wait_healthy(admin)
     node = node_loss.find_node(admin, "other worker")
     with node_loss.under_load(kubeadm) as loads:
         node.stop_kubelet()  # kubeadm would ask systemd.
