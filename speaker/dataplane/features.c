@@ -40,8 +40,9 @@ const char *features_error_text(int error, enum feature_id id, uint32_t missing_
 	case -EAFNOSUPPORT:
 	case -EOPNOTSUPP:
 	case -EINVAL:
-		return "the kernel is older than Linux 5.9, or lacks CONFIG_NF_CT_NETLINK or one "
-		       "of CONFIG_NF_TABLES_IPV4, _IPV6 and _NETDEV";
+		return "the kernel is older than Linux 5.9, or lacks CONFIG_NF_CT_NETLINK, "
+		       "CONFIG_NF_CONNTRACK_ZONES or one of CONFIG_NF_TABLES_IPV4, _IPV6 and "
+		       "_NETDEV";
 	case -ENOENT:
 		return expressions_explain(missing_expressions, id)
 			       ?: "the kernel lacks an nftables module";
