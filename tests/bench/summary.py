@@ -16,9 +16,8 @@ FAULT_NAMES = {"power loss", "carrier loss", "cannot forward", "no proxy rules",
 
 
 def power():
-    for setting, seconds, roles in ("dataPlane", 6, 1), ("markPodsNotReady", 6, 2), ("neither", 60, 1):
-        victims = [f"--role={role}" for role in ("VIP owner", "operator leader")[:roles]]
-        node_loss.main([f"--setting={setting}", f"--seconds={seconds}", f"--runs={RUNS}", *victims])
+    for setting, seconds in ("dataPlane", 6), ("neither", 60):
+        node_loss.main([f"--setting={setting}", f"--seconds={seconds}", f"--runs={RUNS}", "--role=VIP owner"])
 
 
 def faults():
