@@ -75,6 +75,8 @@ static void admit_delete(const struct admit_snapshot *s, const struct api_object
 		admit_warn_pool_use(s, NULL, (const void *)old, res);
 	else if (old->kind == API_BFDPROFILE)
 		admit_check_bfd_use(s, (const void *)old, res);
+	else if (old->kind == API_COMMUNITY)
+		admit_check_alias_use(s, NULL, (const void *)old, res);
 }
 
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
@@ -108,6 +110,8 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 	admit_check_config(s, object, res);
 	if (res->allowed && op == ADMIT_UPDATE && object->kind == API_IPADDRESSPOOL)
 		admit_warn_pool_use(s, (const void *)object, (const void *)old, res);
+	if (res->allowed && op == ADMIT_UPDATE && old && object->kind == API_COMMUNITY)
+		admit_check_alias_use(s, (const void *)object, (const void *)old, res);
 }
 
 /* ---- AdmissionReview ---- */

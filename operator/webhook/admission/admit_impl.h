@@ -44,5 +44,11 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
 /* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_result *res);
+/*
+ * Denies the removal of a community alias that a BGPAdvertisement uses. `object` is NULL for a
+ * deletion.
+ */
+void admit_check_alias_use(const struct admit_snapshot *s, const struct community *object,
+			   const struct community *old, struct admit_result *res);
 
 #endif

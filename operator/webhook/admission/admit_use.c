@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Checks for pools in use by Services and BFD profiles in use by peers.
+ * Checks for pools, BFD profiles and community aliases that are in use.
  *
  * As in MetalLB, a pool that is in use can be shrunk or deleted. A warning names the Services that
  * lose their IPs. Any client that reaches the port can send a review, so the names are disclosed
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/revision.h"
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
@@ -136,37 +137,90 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
 	return true;
 }
 
+/* The objects of one kind that refer to something that a request removes. */
+struct users {
+	struct buf names;
+	size_t n;
+	bool other_revision; /* One is not of the removed object's Helm revision. */
+};
+
+static void users_add(struct users *u, const struct api_object *user, const struct api_object *old)
+{
+	if (user->meta.deleting)
+		return;
+	u->other_revision |= !*revision_of(old) || strcmp(revision_of(old), revision_of(user)) != 0;
+	if (u->n++ < ADMIT_NAMES_MAX)
+		buf_printf(&u->names, "%s%s", u->n > 1 ? ", " : "", user->meta.name);
+}
+
 /*
- * Helm deletes a BFDProfile before the BGPPeers of the same revision, so those only cause a
- * warning. A peer that outlives an upgrade has a new revision by then.
+ * Denies the request if there are users, and frees them. Helm can delete an object before its users
+ * of the same revision, so those only cause a warning. A user that outlives an upgrade has a new
+ * revision by then.
  */
+static void users_report(struct users *u, const char *kind, const struct api_object *old,
+			 const char *subject, struct admit_result *res)
+{
+	if (u->n == 0)
+		return;
+	_cleanup_free_ char *message =
+		xasprintf("%s %s/%s: %sused by %s%s %s%s", api_kind_info(old->kind)->kind,
+			  old->meta.namespace, old->meta.name, subject, kind, u->n > 1 ? "s" : "",
+			  buf_str(&u->names), u->n > ADMIT_NAMES_MAX ? ", ..." : "");
+
+	buf_fini(&u->names);
+	res->conflict_only |= u->other_revision;
+	if (u->other_revision)
+		admit_deny(res, 403, "%s", message);
+	else
+		admit_warn(res, "%s", message);
+}
+
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_result *res)
 {
-	_cleanup_(buf_fini) struct buf names = {0};
-	const char *revision = revision_of(&old->obj);
-	bool same_revision = *revision;
-	size_t n = 0;
+	struct users users = {};
 
-	for (size_t i = 0; i < s->objs.n_peers; i++) {
-		const struct bgppeer *p = s->objs.peers[i];
+	for (size_t i = 0; i < s->objs.n_peers; i++)
+		if (strcmp(s->objs.peers[i]->bfd_profile, old->obj.meta.name) == 0)
+			users_add(&users, &s->objs.peers[i]->obj, &old->obj);
+	users_report(&users, "BGPPeer", &old->obj, "", res);
+}
 
-		if (p->obj.meta.deleting || strcmp(p->bfd_profile, old->obj.meta.name) != 0)
-			continue;
-		same_revision &= strcmp(revision, revision_of(&p->obj)) == 0;
-		if (n++ < ADMIT_NAMES_MAX)
-			buf_printf(&names, "%s%s", n > 1 ? ", " : "", p->obj.meta.name);
+/* Sets each alias of `c` in `names` to `value`, or removes them if it is NULL. */
+static void aliases_set(struct table *names, const struct community *c, void *value)
+{
+	for (size_t i = 0; c && i < c->n_aliases; i++)
+		if (value)
+			table_set(names, c->aliases[i].name, value);
+		else
+			table_del(names, c->aliases[i].name);
+}
+
+void admit_check_alias_use(const struct admit_snapshot *s, const struct community *object,
+			   const struct community *old, struct admit_result *res)
+{
+	struct table removed = {}, used = {};
+
+	aliases_set(&removed, old, res);
+	aliases_set(&removed, object, NULL);
+	for (size_t i = 0; i < s->objs.n_communities; i++)
+		if (strcmp(s->objs.communities[i]->obj.meta.name, old->obj.meta.name) != 0)
+			aliases_set(&removed, s->objs.communities[i], NULL);
+	for (size_t i = 0; i < s->objs.n_bgpadvs; i++) {
+		const struct bgpadvertisement *adv = s->objs.bgpadvs[i];
+
+		for (size_t j = 0; j < adv->communities.n; j++)
+			if (table_find(&removed, adv->communities.items[j]))
+				users_add(table_ensure(&used, adv->communities.items[j],
+						       sizeof(struct users)),
+					  &adv->obj, &old->obj);
 	}
-	if (n == 0)
-		return;
-	_cleanup_free_ char *message =
-		xasprintf("BFDProfile %s/%s: used by BGPPeer%s %s%s", old->obj.meta.namespace,
-			  old->obj.meta.name, n > 1 ? "s" : "", buf_str(&names),
-			  n > ADMIT_NAMES_MAX ? ", ..." : "");
+	table_for_each (&used, e) {
+		_cleanup_free_ char *subject = xasprintf("the alias \"%s\" is ", e->key);
 
-	res->conflict_only = !same_revision;
-	if (same_revision)
-		admit_warn(res, "%s", message);
-	else
-		admit_deny(res, 403, "%s", message);
+		users_report(e->value, "BGPAdvertisement", &old->obj, subject, res);
+	}
+	table_fini(&used);
+	table_fini(&removed);
 }

@@ -1148,6 +1148,20 @@
   good: {communities: [{name: lan, value: "1:2"}]}
   message: 'the name "vpn" is already defined'
   given: [{kind: Community, name: older, spec: {communities: [{name: vpn, value: "9:9"}]}}]
+- id: community-used
+  kind: Community
+  bad: {communities: [{name: vpn, value: "1:2"}]}
+  good: {communities: [{name: vpn, value: "1:2"}]}
+  message: 'the alias "vpn" is used by BGPAdvertisement adv'
+  given: [{kind: BGPAdvertisement, name: adv, spec: {communities: [vpn]}}]
+  delete: true
+- id: community-update-used
+  kind: Community
+  bad: {communities: [{name: lan, value: "1:3"}]}
+  good: {communities: [{name: vpn, value: "1:4"}]}
+  message: 'the alias "vpn" is used by BGPAdvertisement adv'
+  old: {communities: [{name: vpn, value: "1:2"}, {name: lan, value: "1:3"}]}
+  given: [{kind: BGPAdvertisement, name: adv, spec: {communities: [vpn]}}]
 - id: community-list-text
   kind: Community
   bad: {communities: "1:2"}
