@@ -15,8 +15,6 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-/* How long a Service may be without a pool before it gets a Warning, as during an installation. */
-#define REMINDER_GRACE (15 * USEC_PER_SEC)
 /* Failed writes before IPs are removed separately. A conflict or two are normal. */
 #define FAILURES_TOLERATED 3u
 
@@ -104,9 +102,7 @@ usec_t writes_remind(struct status_writes *w, const char *key, const struct assi
 
 	if (e && !e->duplicate) {
 		r->due = now + outbox_repeat_interval(key);
-	} else if (r->reason != c->reason) {
-		r->due = now + REMINDER_GRACE;
-	} else if (now >= r->due) {
+	} else if (r->reason != c->reason || now >= r->due) {
 		_cleanup_free_ char *text =
 			e ? xstrdup(e->message)
 			  : xasprintf("Failed to allocate IP for \"%s\": %s", key, c->message);

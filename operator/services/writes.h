@@ -17,9 +17,9 @@ struct status_writes *writes_free(struct status_writes *w); /* Accepts and retur
 void writes_start(struct status_writes *w, const char *key, const struct service *svc,
 		  const struct assigner_result *result, usec_t wall, struct write_request *step);
 /*
- * Repeats the Warning of a Service that stays without an IP, so that it does not expire. Call after
- * writes_start(). Returns the monotonic time at which to reconcile the Service again, or
- * USEC_NEVER.
+ * Warns about a Service without an IP unless the assigner has, and repeats the Warning so that it
+ * does not expire. Call after writes_start(). Returns the monotonic time at which to reconcile the
+ * Service again, or USEC_NEVER.
  */
 usec_t writes_remind(struct status_writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now);
