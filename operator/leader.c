@@ -119,6 +119,8 @@ static void report_errors(const struct leader *l)
 		config_state_add_error(errors, "Secret", PASSWORDS_SECRET,
 				       "cannot copy the BGP passwords for the speakers: %s",
 				       sync_error);
+	json_for_each (password_sync_orphans(l->passwords), error)
+		json_append(errors, "%p", json_object_get(error));
 	ipam_controller_set_extra_errors(l->ipam_controller, errors);
 }
 

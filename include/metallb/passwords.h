@@ -22,6 +22,12 @@
 bool passwords_is_secret_name(const char *name);
 
 /*
+ * Reports whether `copy` has a password that the Secret `name` no longer provides. Such an entry
+ * stays while a BGPPeer names it, so that a speaker that restarts keeps its sessions.
+ */
+bool passwords_is_orphan(const struct objects *objs, const struct secret *copy, const char *name);
+
+/*
  * Builds the merge patch that syncs `copy`, the speakers' password Secret, with objs->peers and
  * objs->secrets, or the object to create if `copy` is NULL. Returns false if no change is needed.
  */

@@ -51,10 +51,22 @@ static bool is_referenced(const struct objects *objs, size_t n, const char *secr
 	return false;
 }
 
+static const struct secret_item *find_password(const struct secret *s)
+{
+	return s && strcmp(s->type, PASSWORDS_TYPE) == 0 ? find_item(s, PASSWORDS_KEY) : NULL;
+}
+
+bool passwords_is_orphan(const struct objects *objs, const struct secret *copy, const char *name)
+{
+	const struct secret_item *entry = find_item(copy, name);
+
+	return entry && entry->len > 0 && memchr(entry->value, '\n', entry->len) &&
+	       !find_password(passwords_find_secret(objs, name));
+}
+
 static void pack(const struct secret *s, struct buf *value)
 {
-	const struct secret_item *password =
-		s && strcmp(s->type, PASSWORDS_TYPE) == 0 ? find_item(s, PASSWORDS_KEY) : NULL;
+	const struct secret_item *password = find_password(s);
 
 	buf_clear(value);
 	if (s) /* The API server accepts any text as a type. */
@@ -74,7 +86,8 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 		const char *name = objs->peers[i]->password_secret_name;
 		const struct secret_item *existing = find_item(copy, name);
 
-		if (!passwords_is_secret_name(name) || is_referenced(objs, i, name))
+		if (!passwords_is_secret_name(name) || is_referenced(objs, i, name) ||
+		    passwords_is_orphan(objs, copy, name))
 			continue;
 		pack(passwords_find_secret(objs, name), &value);
 		if (existing && existing->len == value.len &&

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "metallb/config_state.h"
+#include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/passwords.h"
 #include "metallb/strs.h"
@@ -21,6 +23,7 @@ struct password_sync {
 	char *error;    /* the last write error, or NULL */
 	bool forbidden; /* The last request lacked an RBAC permission. */
 	bool done;
+	json_object *orphans; /* see password_sync_orphans() */
 };
 
 static void *decode_peer(struct json_object *o, struct err *err)
@@ -60,13 +63,35 @@ static void set_state(struct password_sync *ps, const char *error, bool done)
 		ps->spec.on_change(ps->spec.user);
 }
 
-static bool make_patch(const struct password_sync *ps, const struct secret *copy, struct buf *out)
+static void orphans_update(struct password_sync *ps, const struct objects *objs,
+			   const struct secret *copy)
+{
+	_cleanup_(json_putp) json_object *before = ps->orphans;
+
+	ps->orphans = json_new("[]");
+	for (size_t i = 0; i < objs->n_peers; i++) {
+		const struct bgppeer *peer = objs->peers[i];
+
+		if (passwords_is_orphan(objs, copy, peer->password_secret_name))
+			config_state_add_error(
+				ps->orphans, "Secret", peer->password_secret_name,
+				"is missing or has no password, so BGPPeer %s depends on "
+				"the speakers' copy: restore the Secret",
+				peer->obj.meta.name);
+	}
+	if (json_length(before) + json_length(ps->orphans) > 0 &&
+	    !json_object_equal(before, ps->orphans))
+		ps->spec.on_change(ps->spec.user);
+}
+
+static bool make_patch(struct password_sync *ps, const struct secret *copy, struct buf *out)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct objects objs = {0};
 
 	objs.peers = kube_store_list(kube_informer_store(ps->peers), a, &objs.n_peers);
 	objs.secrets = kube_store_list(kube_informer_store(ps->secrets), a, &objs.n_secrets);
+	orphans_update(ps, &objs, copy);
 	return passwords_patch(&objs, copy, out);
 }
 
@@ -173,6 +198,7 @@ struct password_sync *password_sync_free(struct password_sync *ps)
 	kube_informer_free(ps->peers);
 	kube_informer_free(ps->secrets);
 	secret_owner_fini(&ps->owner);
+	json_object_put(ps->orphans);
 	free(ps->error);
 	free(ps);
 	return NULL;
@@ -181,6 +207,11 @@ struct password_sync *password_sync_free(struct password_sync *ps)
 bool password_sync_is_done(const struct password_sync *ps)
 {
 	return ps->done;
+}
+
+struct json_object *password_sync_orphans(const struct password_sync *ps)
+{
+	return ps->orphans;
 }
 
 bool password_sync_cannot_list(const struct password_sync *ps)

@@ -6,6 +6,7 @@
 #ifndef OPERATOR_SECRETS_PASSWORDS_H
 #define OPERATOR_SECRETS_PASSWORDS_H
 
+struct json_object;
 struct kube_client;
 struct password_sync;
 
@@ -23,6 +24,11 @@ struct password_sync *password_sync_new(const struct password_sync_spec *spec);
 struct password_sync *password_sync_free(struct password_sync *ps);
 /* Reports whether the speakers' Secret has been synced. */
 bool password_sync_is_done(const struct password_sync *ps);
+/*
+ * Returns the passwords that exist only in the speakers' Secret, in the form of status.errors
+ * (borrowed), or NULL.
+ */
+struct json_object *password_sync_orphans(const struct password_sync *ps);
 /* Reports whether the initial list of BGPPeers or Secrets keeps failing. */
 bool password_sync_cannot_list(const struct password_sync *ps);
 /* Returns the read or write error that keeps the Secret from being synced (borrowed), or "". */

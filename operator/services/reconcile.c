@@ -33,7 +33,8 @@ struct reconcile {
 	struct write_conflicts conflicts;
 	struct network_reports reports;
 	struct config_state *state;
-	json_object *extra_errors; /* see reconcile_set_extra_errors(); may be NULL */
+	json_object *extra_errors;  /* see reconcile_set_extra_errors(); may be NULL */
+	json_object *object_errors; /* see struct reconcile_metrics */
 	bool adopted, draining, config_dirty, network_dirty;
 	bool reports_listed; /* when the network was last applied */
 	struct reconcile_metrics metrics;
@@ -278,6 +279,11 @@ static void report_errors(struct reconcile *r, usec_t wall)
 		json_append(errors, "%p", json_object_get(error));
 	json_for_each (r->loader.errors.errors, error)
 		json_append(errors, "%p", json_object_get(error));
+	json_object_put(r->object_errors);
+	r->object_errors = json_new("[]");
+	json_for_each (errors, error)
+		if (*kube_json_str(error, "kind"))
+			json_append(r->object_errors, "%p", json_object_get(error));
 	write_conflicts_report(&r->conflicts, errors, wall - r->ctx.wall_offset);
 	if (config_state_set(r->state, errors, NULL, wall))
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
@@ -429,7 +435,7 @@ struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 	struct reconcile_metrics m = r->metrics;
 
 	m.loaded = r->loader.config != NULL;
-	m.config_errors = r->loader.errors.errors;
+	m.config_errors = r->object_errors;
 	return m;
 }
 
@@ -483,6 +489,7 @@ struct reconcile *reconcile_free(struct reconcile *r)
 		return NULL;
 	config_state_free(r->state);
 	json_object_put(r->extra_errors);
+	json_object_put(r->object_errors);
 	writes_free(r->writes);
 	write_conflicts_fini(&r->conflicts);
 	network_reports_fini(&r->reports);

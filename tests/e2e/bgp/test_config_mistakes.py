@@ -71,10 +71,9 @@ def test_broken_references_keep_the_routes(lab, routed):
     frr, vip = routed
     tor, advertisement = ("BGPPeer", "tor"), ("BGPAdvertisement", "routed")
     mistakes = [
-        (tor, lambda: lab.api.delete("Secret", "tor", SYSTEM), lambda: secret(lab, "right")),
+        (tor, lambda: secret(lab, "x" * 81), lambda: secret(lab, "right")),
         (tor, lambda: patch(lab, *tor, bfdProfile="typo"), lambda: patch(lab, *tor, bfdProfile=None)),
         (advertisement, lambda: patch(lab, *advertisement, communities=["no-export"]), lambda: patch(lab, *advertisement, communities=["local"])),
-        (advertisement, lambda: lab.api.delete("Community", "aliases", SYSTEM), lambda: lab.custom("Community", "aliases", ALIASES)),
     ]
     versions = [path["version"] for path in paths(frr, host_prefix(vip))]  # Any update changes them.
     for (kind, name), make, repair in mistakes:
@@ -101,12 +100,27 @@ def test_broken_references_keep_the_routes(lab, routed):
     lab.wait(lambda: not kernel_hops(frr, vip), 20, "the withdrawal of the routes")
 
 
+def test_deleted_references_survive_a_restart(lab, routed):
+    frr, vip = routed
+    with pytest.raises(RuntimeError, match='the alias "local" is used by BGPAdvertisement routed'):
+        lab.cluster.kubectl("-n", SYSTEM, "delete", "community", "aliases")
+    lab.api.delete("Secret", "tor", SYSTEM)
+    lab.wait(lambda: "Secret tor: " in plugin(lab, "doctor")[1], 20, "the report")
+    assert plugin(lab, "status")[0] == plugin(lab, "doctor")[0] == 1
+
+    lab.cluster.kubectl("-n", SYSTEM, "delete", "pod", "-l", "component=speaker")
+    lab.wait(lambda: speakers_rolled_out(lab.cluster), 60, "the new speakers")
+    lab.wait(lambda: [path["community"]["string"] for path in paths(frr, host_prefix(vip))] == ["64512:1"] * 3, 30, "the routes")
+    secret(lab, "right")
+    lab.wait(lambda: "Secret tor: " not in plugin(lab, "doctor")[1], 20, "the end of the report")
+
+
 @pytest.mark.full
 def test_rollout_stops_until_the_mistake_is_repaired(lab, routed):
     frr, vip = routed
     old = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
     with RouteWatch(frr, vip) as watch:
-        lab.api.delete("Community", "aliases", SYSTEM)
+        patch(lab, "BGPAdvertisement", "routed", communities=["undefined"])
         wait_errors(lab, ("BGPAdvertisement", "routed"))
         lab.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
         lab.wait(lambda: any("stop the rollout" in str(line) and "BGPAdvertisement routed" in str(line)
@@ -116,7 +130,7 @@ def test_rollout_stops_until_the_mistake_is_repaired(lab, routed):
         assert len(kernel_hops(frr, vip)) == 2
         _, text = plugin(lab, "status")
         assert "stop the rollout" in text and "3 of 3 sessions" in text, text
-        lab.custom("Community", "aliases", ALIASES)
+        patch(lab, "BGPAdvertisement", "routed", communities=["local"])
         lab.wait(lambda: speakers_rolled_out(lab.cluster), 120, "completion of the rollout")
     assert all(watch.seen)
 

@@ -201,6 +201,29 @@ static void test_edited_passwords_are_copied(void **state)
 	assert_false(is_current(*state, "", "ab"));
 }
 
+static void test_password_outlasts_its_secret(void **state)
+{
+	struct fixture *f = *state;
+	struct secret *copy = copied(&f->objs, NULL);
+	const struct secret opaque = {.obj.meta.name = "tor-a", .type = "Opaque"};
+	const struct secret *list = &opaque;
+	_cleanup_(buf_fini) struct buf patch = {0};
+
+	assert_false(passwords_is_orphan(&f->objs, copy, "tor-a"));
+	assert_false(passwords_is_orphan(&f->objs, copy, "missing"));
+	assert_false(passwords_is_orphan(&f->objs, copy, "no-key"));
+	for (size_t n = 0; n <= 1; n++) {
+		struct objects objs = {
+			.peers = f->peers, .n_peers = 1, .secrets = &list, .n_secrets = n};
+
+		buf_clear(&patch);
+		passwords_patch(&objs, copy, &patch);
+		assert_null(strstr(buf_str(&patch), "tor-a"));
+		assert_true(passwords_is_orphan(&objs, copy, "tor-a"));
+	}
+	api_object_free(&copy->obj);
+}
+
 static void test_each_peer_waits_for_its_secret(void **state)
 {
 	struct fixture *f = *state;
@@ -270,6 +293,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_nothing_else_is_copied, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_only_changes_are_written, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_edited_passwords_are_copied, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_password_outlasts_its_secret, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_each_peer_waits_for_its_secret, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_long_passwords_are_truncated, setup, teardown),

@@ -12,6 +12,8 @@
 #include <cmocka.h>
 #include <json-c/json.h>
 
+#include "metallb/config_state.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/assigner.h"
@@ -248,8 +250,10 @@ static const struct reason_case {
 	} objects[OBJECTS_MAX];
 } reason_cases[] = {
 	{"web: 192.0.2.1 Allocated; ", "IPAllocated; ", {V4, SERVICE("web", "", LB, "")}},
-	{"web: - NoPools; ", "", {SERVICE("web", "", LB, "")}},
-	{"web: - NoClusterIP; ", "", {V4, SERVICE("web", "", "'type':'LoadBalancer'", "")}},
+	{"web: - NoPools; ", "AllocationFailed; ", {SERVICE("web", "", LB, "")}},
+	{"web: - NoClusterIP; ",
+	 "AllocationFailed; ",
+	 {V4, SERVICE("web", "", "'type':'LoadBalancer'", "")}},
 	{"web: - NotEnoughClusterIPs; ",
 	 "not enough clusterips; ",
 	 {V4, SERVICE("web", "", LB ",'ipFamilyPolicy':'RequireDualStack'", "")}},
@@ -355,11 +359,9 @@ static void test_warning_repeats_while_pending(void **ctx)
 	put(lab, foreign.kind, foreign.json);
 	put(lab, web.kind, web.json);
 	mark_synced(lab);
-	run(lab, 14 * S);
-	expect(&lab->events, ""); /* An installation may be about to create the pools. */
-	assert_string_equal(first_pending(lab), "d/web");
-	run(lab, 2 * S);
+	run(lab, S);
 	expect(&lab->events, "AllocationFailed; ");
+	assert_string_equal(first_pending(lab), "d/web");
 	run(lab, 900 * S);
 	expect(&lab->events, "AllocationFailed; ");
 	put(lab, v6.kind, v6.json);
@@ -400,6 +402,24 @@ static void test_event_for_a_cause_that_returns(void **ctx)
 	put(lab, again.kind, again.json);
 	run(lab, 60 * S);
 	expect(&lab->events, "AllocationFailed; ");
+	lab_free(lab);
+}
+
+/* The alert MetalLBStaleConfig depends on it. */
+static void test_invalid_secret_is_exported(void **)
+{
+	struct lab *lab = lab_new();
+	_cleanup_(json_putp) json_object *errors = json_new("[]");
+
+	config_state_add_error(errors, "", "", "about no object");
+	config_state_add_error(errors, "Secret", "tor", "is missing");
+	mark_synced(lab);
+	reconcile_set_extra_errors(lab->reconcile, errors);
+	run(lab, S);
+	json_object *exported = reconcile_metrics(lab->reconcile).config_errors;
+
+	assert_int_equal(json_length(exported), 1);
+	assert_true(json_is(json_item(exported, 0), "name", "tor"));
 	lab_free(lab);
 }
 
@@ -876,6 +896,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_invalid_secret_is_exported),
 		cmocka_unit_test(test_allocated_message_of_two_ips),
 		cmocka_unit_test(test_warning_repeats_while_pending),
 		cmocka_unit_test(test_event_for_a_cause_that_returns),
