@@ -16,6 +16,7 @@
 
 #define FIRST_TIMEOUT_S (KUBE_REQUEST_TIMEOUT / USEC_PER_SEC)
 #define RENEW_TIMEOUT_S 1 /* long enough for a login to start; the event loop stalls meanwhile */
+#define A_KUBECTL       "kubectl on the PATH or in KUBECTL_PATH"
 
 struct connection {
 	const struct cli_options *opt;
@@ -83,7 +84,8 @@ static void add_fix_flag(const struct cli_kubectl_flag *flag, struct buf *out)
 	_cleanup_free_ char *cwd = is_relative ? getcwd(NULL, 0) : NULL;
 	_cleanup_free_ char *path = cwd ? xasprintf("%s/%s", cwd, flag->value) : NULL;
 
-	if (!*flag->value || str_eq(flag->type, CLI_VALUE_SECRET))
+	if (!*flag->value || str_eq(flag->type, CLI_VALUE_SECRET) ||
+	    (str_eq(flag->name, "proxy-url") && strchr(flag->value, '@')))
 		return;
 	buf_printf(out, " --%s%c", flag->name, flag->type ? ' ' : '=');
 	fix_quote(path ? path : flag->value, out);
@@ -133,8 +135,7 @@ static struct kube_config *load_without_kubectl(const struct connection *c, stru
 	for (size_t i = 0; i < c->opt->n_kubectl_flags; i++) {
 		if (selects_context(&c->opt->kubectl_flags[i]))
 			continue;
-		(void)err_set(err, "--%s needs kubectl; install it on the PATH",
-			      c->opt->kubectl_flags[i].name);
+		(void)err_set(err, "--%s needs " A_KUBECTL, c->opt->kubectl_flags[i].name);
 		return NULL;
 	}
 	struct kube_config *config = kube_config_load(&options, err);
@@ -142,7 +143,7 @@ static struct kube_config *load_without_kubectl(const struct connection *c, stru
 	if (config)
 		find_ca_bundle(config);
 	else
-		(void)err_wrap(err, "install kubectl on the PATH, or correct the configuration");
+		(void)err_wrap(err, "provide " A_KUBECTL ", or correct the configuration");
 	return config;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The plugin's connection to one cluster. kubectl makes it, so that kubectl's rules decide on the
- * server and the identity. Without a kubectl on the PATH, the daemons' kubeconfig reader does.
+ * server and the identity. Without a kubectl, the daemons' kubeconfig reader does.
  */
 #ifndef CLI_CLIENT_CONNECTION_H
 #define CLI_CLIENT_CONNECTION_H

@@ -25,6 +25,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "metallb/clock.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/kubectl_output.h"
@@ -33,6 +34,11 @@
 #define PIPE_SIZE     (64 << 10) /* One read empties the pipe, and thus splits no log line. */
 #define TMPDIR_MAX    64         /* The socket's path must fit into sun_path. */
 #define FIRST_REQUEST "GET /version HTTP/1.0\r\nUser-Agent: kubectl-metallb\r\n\r\n"
+#define EXIT_TIMEOUT  (5 * USEC_PER_SEC)
+/* kubectl 1.37 and later overwrite the variable when they run a plugin. */
+#define REMEDY                                                                                     \
+	"; if kubectl uses sudo or is confined, as in a snap, connect without it: "                \
+	"KUBECTL_PATH= kubectl-metallb COMMAND"
 
 struct kubectl_proxy {
 	pid_t child, listener; /* differ if kubectl is a wrapper */
@@ -47,7 +53,35 @@ struct kubectl_proxy {
 
 /* ---- processes ---- */
 
-/* Starts kubectl with `args` and `flags`, and with `err` as its stderr. Returns the PID or -errno.
+static const char *program(void)
+{
+	return getenv("KUBECTL_PATH") ?: "kubectl";
+}
+
+/* Returns when to give up on a kubectl that starts now. On a terminal, it may prompt first. */
+static usec_t start_deadline(void)
+{
+	return clock_now() + (isatty(STDIN_FILENO) ? 300 : 30) * USEC_PER_SEC;
+}
+
+/* Lets a child exit, and then kills it. Never waits for a child of another user, as under sudo. */
+static void reap(pid_t pid)
+{
+	usec_t deadline = clock_now() + EXIT_TIMEOUT;
+
+	/* The event loop may have reaped the child already. */
+	while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0) {
+		bool is_late = clock_now() > deadline;
+
+		if (kill(pid, is_late ? SIGKILL : 0) < 0 || is_late)
+			return;
+		usleep(1000);
+	}
+}
+
+/*
+ * Starts kubectl with `args` and `flags`, and with `err` as its stderr. Returns the PID or -errno.
+ * args[0] is "kubectl" for any program(), because a multicall binary such as k3s depends on that.
  */
 static pid_t spawn(const struct strs *args, const struct strs *flags, int out, int err)
 {
@@ -68,20 +102,43 @@ static pid_t spawn(const struct strs *args, const struct strs *flags, int out, i
 	posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
 	if (!isatty(STDIN_FILENO)) /* A prompt must not consume piped manifests. */
 		posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	int e = posix_spawnp(&pid, argv[0], &actions, &attributes, argv, environ);
+	int e = posix_spawnp(&pid, program(), &actions, &attributes, argv, environ);
 
 	posix_spawn_file_actions_destroy(&actions);
 	posix_spawnattr_destroy(&attributes);
 	return e ? -e : pid;
 }
 
+/* Reads the output of `pid`, whose background processes can keep `fd` open. Fails on a timeout. */
+static bool read_all(int fd, pid_t pid, struct buf *text)
+{
+	char part[4096];
+
+	for (usec_t deadline = start_deadline(); clock_now() < deadline;) {
+		int ready = poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 1000);
+
+		if (ready == 0 && waitpid(pid, NULL, WNOHANG) != 0)
+			return true;
+		if (ready <= 0)
+			continue;
+		ssize_t n = read(fd, part, sizeof(part));
+
+		if (n <= 0 || text->len >= KUBECTL_CONFIG_MAX)
+			return true;
+		buf_add(text, part, (size_t)n);
+	}
+	return false;
+}
+
 json_object *kubectl_view_config(const struct strs *flags, bool *is_missing, struct err *err)
 {
 	const char *const args[] = {"kubectl", "config", "view", "--output=json"};
 	_cleanup_(buf_fini_secret) struct buf text = {0};
-	char part[4096];
 	int out[2];
 
+	*is_missing = !*program();
+	if (*is_missing)
+		return NULL;
 	if (pipe2(out, O_CLOEXEC) < 0) {
 		(void)err_set(err, "failed to create a pipe: %s", strerror(errno));
 		return NULL;
@@ -89,18 +146,20 @@ json_object *kubectl_view_config(const struct strs *flags, bool *is_missing, str
 	pid_t pid = spawn(&(struct strs){args, ARRAY_SIZE(args)}, flags, out[1], STDERR_FILENO);
 
 	close(out[1]);
-	for (ssize_t n;
-	     text.len < KUBECTL_CONFIG_MAX && (n = read(out[0], part, sizeof(part))) > 0;)
-		buf_add(&text, part, (size_t)n);
+	bool timed_out = pid > 0 && !read_all(out[0], pid, &text);
+
 	close(out[0]);
-	if (pid > 0)
-		waitpid(pid, NULL, 0);
+	reap(pid);
 	json_object *view = kube_json_parse_full(buf_str(&text));
 
-	*is_missing = pid == -ENOENT || pid == -ENOTDIR || pid == -EACCES;
-	if (!view)
+	*is_missing =
+		!getenv("KUBECTL_PATH") && (pid == -ENOENT || pid == -ENOTDIR || pid == -EACCES);
+	if (pid < 0)
+		(void)err_set(err, "failed to run %s: %s; set KUBECTL_PATH to a working kubectl",
+			      program(), strerror(-pid));
+	else if (!view)
 		(void)err_set(err, "kubectl config view: %s",
-			      pid < 0 ? strerror(-pid) : "failed to load the kubeconfig");
+			      timed_out ? "timed out" REMEDY : "failed to load the kubeconfig");
 	return view;
 }
 
@@ -244,14 +303,18 @@ static void proxy_start(struct kubectl_proxy *p, const struct strs *flags, int f
 	_cleanup_free_ char *path = has_directory ? xasprintf("%s/socket", directory) : NULL;
 	bool ok = path && proxy_spawn(p, path, flags);
 
-	while (ok && !p->is_ready && !p->has_ended)
-		if (wait_for(p, signals, -1))
+	for (usec_t deadline = start_deadline(); ok && !p->is_ready && !p->has_ended;) {
+		if (clock_now() > deadline)
+			proxy_end(p, "timed out");
+		else if (wait_for(p, signals, 1000))
 			proxy_end(p, "interrupted");
-	if (!p->has_ended && !(ok && proxy_attach(p, path, fd))) {
-		_cleanup_free_ char *cause =
-			xasprintf("failed to start kubectl proxy: %s", strerror(errno));
+	}
+	if (!p->has_ended && !(ok && proxy_attach(p, path, fd)))
+		proxy_end(p, strerror(errno));
+	if (p->has_ended) {
+		const struct err cause = p->error;
 
-		proxy_end(p, cause);
+		(void)err_set(&p->error, "failed to start kubectl proxy: %s" REMEDY, cause.msg);
 	}
 	if (path) {
 		unlink(path);
@@ -317,8 +380,7 @@ struct kubectl_proxy *kubectl_proxy_free(struct kubectl_proxy *p)
 	if (!p)
 		return NULL;
 	proxy_end(p, "");
-	if (p->child > 0) /* The event loop may have reaped it already. */
-		waitpid(p->child, NULL, 0);
+	reap(p->child);
 	ev_io_stop(ev_default_loop(0), &p->output);
 	close(p->output.fd);
 	close(p->lifeline[0]);

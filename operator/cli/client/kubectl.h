@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs the kubectl on the PATH. `flags` are its connection flags, each as "--name=value". kubectl
- * stays in the plugin's process group, so that a credential plugin can prompt on the terminal, and
- * so that Ctrl-C and Ctrl-Z reach all of them.
+ * Runs the kubectl that KUBECTL_PATH names, or else the one on the PATH. `flags` are its connection
+ * flags, each as "--name=value". kubectl stays in the plugin's process group, so that a credential
+ * plugin can prompt on the terminal, and so that Ctrl-C and Ctrl-Z reach all of them.
  */
 #ifndef CLI_CLIENT_KUBECTL_H
 #define CLI_CLIENT_KUBECTL_H
@@ -16,7 +16,7 @@ struct kubectl_proxy;
 
 /*
  * Returns the merged kubeconfig without its secrets; the caller owns it. On failure, returns NULL,
- * and sets `err` and *is_missing, which says whether there is no kubectl.
+ * and sets `err` or *is_missing: KUBECTL_PATH is empty, or it is unset and the PATH has no kubectl.
  */
 json_object *kubectl_view_config(const struct strs *flags, bool *is_missing, struct err *err);
 

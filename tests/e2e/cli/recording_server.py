@@ -113,11 +113,11 @@ class Machine(contextlib.ExitStack):
     def identities(self):
         return {name: set(getattr(self, name).identities) for name in ("a", "b", "plain") if getattr(self, name).identities}
 
-    def start(self, *args, **options):
+    def start(self, *args, program=(PROGRAM,), **options):
         """Starts the plugin in its own process group, as a shell does. output() returns what it has printed."""
         with open(self.home / "output", "w") as file:
             # A test run in the background ignores SIGINT, which the plugin would inherit.
-            process = subprocess.Popen([shutil.which("env"), "--default-signal=INT", PROGRAM, *args], **{
+            process = subprocess.Popen([shutil.which("env"), "--default-signal=INT", *program, *args], **{
                 "env": self.env, "stdin": subprocess.DEVNULL, "stdout": file, "stderr": file, "process_group": 0, **options})
         self.callback(process.wait)
         self.callback(lambda: group(process) and os.killpg(process.pid, signal.SIGKILL))

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import shutil
 import signal
 import tempfile
 
@@ -127,6 +128,17 @@ def test_fix_commands_keep_the_flags_but_no_secret(m):
     assert result.stdout.endswith(f" kube-proxy --as 'jane doe' --as-group x --as-group y --server {m.b.url} "
                                   f"--certificate-authority {m.ca} --insecure-skip-tls-verify=false --context a\n"), result
     assert "hunter2" not in result.stdout + result.stderr
+
+
+def test_flags_of_newer_kubectls(m):
+    """The wrapper records and removes these flags, which kubectl 1.34 lacks."""
+    m.env["KUBECTL_PATH"] = m.write("newer", f"""#!/bin/sh
+        echo "$@" >>{m.home}/calls
+        exec {m.kubectl} $(printf '%s\\n' "$@" | grep -v -e ^--proxy-url= -e ^--as-user-extra=)""")
+    flags = "--as-user-extra=a=1 --as-user-extra=b=2 --proxy-url=http://me:hunter2@127.0.0.1:1"
+    result = m.run("doctor", "--fix", "strict-arp", *flags.split())
+    assert [flags in line for line in (m.home / "calls").read_text().splitlines()] == [True, True]
+    assert "--as-user-extra" in result.stdout and "hunter2" not in result.stdout + result.stderr
 
 
 @pytest.mark.parametrize("settings, args, error", [
@@ -283,6 +295,75 @@ def test_unusable_tmpdir(m, name):
     (m.home / ("long" * 30)).mkdir()
     m.env["TMPDIR"] = "/nonexistent" if name == "missing" else str(m.home / name)
     assert_like_kubectl(m)
+
+
+# ---- other kubectls ----
+
+REMEDY = "KUBECTL_PATH= kubectl-metallb"
+
+
+def test_kubectl_path(m):
+    m.configure(m.login())
+    m.env.update(KUBECTL_PATH=m.kubectl, PATH=os.path.dirname(m.write("bin/kubectl", "#!/bin/sh\nexit 1\n")))
+    assert_like_kubectl(m)
+
+
+def test_kubectl_path_names_a_multicall_binary(m):
+    """kubectl resolves its symbolic link, which with k3s leads to a binary that selects the program by argv[0]."""
+    m.env["KUBECTL_PATH"] = str(m.home / "k3s")
+    (m.home / "k3s").symlink_to(m.kubectl)
+    process = watch(m)
+    (proxy,) = set(group(process)) - {process.pid}
+    assert pathlib.Path(f"/proc/{proxy}/comm").read_text() == "k3s\n"
+    assert pathlib.Path(f"/proc/{proxy}/cmdline").read_text().startswith("kubectl\0proxy\0")
+
+
+def test_missing_kubectl_path_selects_nothing_else(m):
+    m.env["KUBECTL_PATH"] = "/nonexistent/kubectl"
+    result = m.run("status")
+    assert (result.returncode, m.identities()) == (2, {}) and "/nonexistent/kubectl: No such file" in result.stderr and "KUBECTL_PATH" in result.stderr
+
+
+def wrap(m, script):
+    m.env["PATH"] = os.path.dirname(m.write("bin/kubectl", f"#!/bin/sh\n{script}\n")) + ":" + m.env["PATH"]
+
+
+def assert_remedy_works(m, *prefix, program=PROGRAM):
+    process = m.start("status", program=(*prefix, program))
+    assert (process.wait(TIMEOUT), m.identities()) == (2, {}) and REMEDY in m.output(), m.output()
+    m.env["PATH"] += f":{os.path.dirname(program)}"
+    m.run(program=(*prefix, "sh", "-c", f"{REMEDY} status"))
+    assert m.identities() == {"a": MINE}
+
+
+@requires_root
+def test_kubectl_with_a_private_tmp(m, tmpdir_):
+    wrap(m, f"""exec unshare --mount sh -c 'mount -t tmpfs none {tmpdir_} && exec "$@"' sh {m.kubectl} "$@" """)
+    assert_remedy_works(m)
+
+
+@requires_root
+def test_kubectl_that_runs_as_root():
+    """As with sudo, the user can become root, but can neither signal root's processes nor open root's socket."""
+    user = "setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+setuid,+setgid --ambient-caps=+setuid,+setgid".split()
+    with tempfile.TemporaryDirectory(dir="/tmp") as home, Machine(pathlib.Path(home)) as m:
+        wrap(m, f'exec setpriv --reuid=0 --regid=0 --clear-groups {m.kubectl} "$@"')
+        program = shutil.copy(PROGRAM, home)
+        m.run("-R", "65534", home, program=["chown"])
+        assert_remedy_works(m, *user, program=program)
+
+
+@pytest.mark.parametrize("command", ["config", "proxy"])
+def test_kubectl_that_never_starts(m, command):
+    wrap(m, f'test "$1" != {command} || exec sleep 1000\nexec {m.kubectl} "$@"')
+    assert_remedy_works(m)
+
+
+@pytest.mark.parametrize("script", ['{kubectl} "$@"\nexec sleep 1000', 'sleep 1000 &\nexec {kubectl} "$@"'], ids=["lingers", "background"])
+def test_wrapper_that_outlives_kubectl(m, script):
+    wrap(m, script.format(kubectl=m.kubectl))
+    m.start("status").wait(TIMEOUT)
+    assert m.identities() == {"a": MINE}
 
 
 # ---- without kubectl ----
