@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Validates the manifest of a Service as the API server of Kubernetes 1.34 does: the names, types
+ * Validates the manifest of a Service as the API server of Kubernetes 1.36 does: the names, types
  * and allowed values of all fields of the spec, and the rules for its ports, IPs and type. The
  * tables are not used for decoding, which reads only some fields and tolerates new ones (core.c).
  */
-#include <ctype.h>
 #include <string.h>
 
 #include "lib/api/check.h"
-#include "metallb/buf.h"
 #include "metallb/ip.h"
 #include "metallb/table.h"
+#include "metallb/utf8.h"
 #include "metallb/xalloc.h"
+
+#define SOURCE_RANGES "service.beta.kubernetes.io/load-balancer-source-ranges"
 
 /* Where it is listed, an empty string selects the default. */
 #define ONE_OF(...)                                                                                \
@@ -94,26 +95,58 @@ static void check_ports(struct check *c, json_object *ports)
 	}
 }
 
-/* The API server tolerates leading zeros, and spaces around a CIDR. */
-static void check_ips(struct check *c, json_object *spec, const char *field, bool are_cidrs)
+/* Applies the API server's StrictIPCIDRValidation, which tolerates spaces around a CIDR. */
+static void check_ip(struct check *c, const char *field, const char *text, bool is_cidr)
 {
-	json_for_each (kube_json_get(spec, field + strlen("spec.")), item) {
-		const char *text = json_object_get_string(item) ?: "";
-		_cleanup_(buf_fini) struct buf plain = {0};
-		struct prefix prefix;
+	size_t len = is_cidr ? utf8_trim(&text, strlen(text)) : strlen(text);
+	struct prefix prefix;
+	struct ip ip;
 
-		for (const char *s = text; *s; s++) {
-			bool is_leading_zero = *s == '0' && isdigit((unsigned char)s[1]) &&
-					       !(plain.len && isxdigit(plain.data[plain.len - 1]));
+	if (!ip_parse_n(text, is_cidr ? strcspn(text, "/") : len, &ip) ||
+	    (ip.family == IP_V4 && strchr(text, ':')) ||
+	    (is_cidr && !prefix_parse_n(text, len, &prefix)))
+		check_add_at(c, field, SCHEMA_INVALID,
+			     "\"%.100s\" is not %s, or has leading zeros or is IPv4-mapped", text,
+			     is_cidr ? "a CIDR" : "an IP address");
+	else if (is_cidr && !ip_eq(&ip, &prefix.ip))
+		check_add_at(c, field, SCHEMA_INVALID, "\"%.100s\" has host bits set; use %s", text,
+			     prefix_format(&prefix, (char[PREFIX_STR_MAX]){0}));
+}
 
-			if (!is_leading_zero && !(are_cidrs && isspace((unsigned char)*s)))
-				buf_add_char(&plain, *s);
-		}
-		if (!(are_cidrs ? prefix_parse(buf_str(&plain), &prefix)
-				: ip_parse(buf_str(&plain), &prefix.ip)))
-			check_add_at(c, field, SCHEMA_INVALID, "\"%.100s\" is not %s", text,
-				     are_cidrs ? "a CIDR" : "an IP address");
-	}
+/* An update may keep the values that the stored Service has. */
+static void check_ips(struct check *c, json_object *json, json_object *old, const char *field)
+{
+	const char *name = field + strlen("spec.");
+	_cleanup_(table_fini) struct table accepted = {0};
+
+	if (str_eq(name, "clusterIPs"))
+		table_set(&accepted, "None", c);
+	json_for_each (json_at(old, "spec", name), item)
+		table_set(&accepted, json_object_get_string(item) ?: "", c);
+	json_for_each (json_at(json, "spec", name), item)
+		if (!table_find(&accepted, json_object_get_string(item) ?: ""))
+			check_ip(c, field, json_object_get_string(item) ?: "",
+				 str_eq(name, "loadBalancerSourceRanges"));
+}
+
+static void check_addresses(struct check *c, json_object *json, json_object *old)
+{
+	const char *cluster_ip = json_str_at(json, "spec", "clusterIP");
+	_cleanup_free_ char *ranges =
+		xstrdup(kube_json_str(json_at(json, "metadata", "annotations"), SOURCE_RANGES));
+
+	check_ips(c, json, old, "spec.clusterIPs");
+	check_ips(c, json, old, "spec.externalIPs");
+	check_ips(c, json, old, "spec.loadBalancerSourceRanges");
+	if (!old && *cluster_ip && !str_eq(cluster_ip, "None"))
+		check_ip(c, "spec.clusterIP", cluster_ip, false);
+	/* The field overrides the annotation. */
+	if (json_length(json_at(json, "spec", "loadBalancerSourceRanges")) > 0 ||
+	    !ranges[strspn(ranges, " \t\n")] ||
+	    json_is(json_at(old, "metadata", "annotations"), SOURCE_RANGES, ranges))
+		return;
+	for (char *rest = ranges; rest;)
+		check_ip(c, "metadata.annotations[" SOURCE_RANGES "]", strsep(&rest, ","), true);
 }
 
 /* Reports the fields of a new Service that its type forbids. */
@@ -170,8 +203,7 @@ void check_service(struct check *c, json_object *json, json_object *old)
 	if (kube_json_get(spec, "loadBalancerClass") && !*kube_json_str(spec, "loadBalancerClass"))
 		check_add_at(c, "spec.loadBalancerClass", SCHEMA_INVALID, "must not be empty");
 	check_ports(c, ports);
-	check_ips(c, spec, "spec.externalIPs", false);
-	check_ips(c, spec, "spec.loadBalancerSourceRanges", true);
+	check_addresses(c, json, old);
 	json_for_each (kube_json_get(spec, "ipFamilies"), family) {
 		const char *name = json_object_get_string(family);
 

@@ -34,6 +34,23 @@ def service_with(fields):
     return SERVICE.replace("type: LoadBalancer", f"type: LoadBalancer, {fields}")
 
 
+def with_ranges(text, service=SERVICE):
+    return service.replace("note: x", f"service.beta.kubernetes.io/load-balancer-source-ranges: '{text}'")
+
+
+# Services that only StrictIPCIDRValidation rejects, which is the default from Kubernetes 1.36 on, with the plugin's message.
+AMBIGUOUS_IPS = {
+    "host_bits": (service_with("loadBalancerSourceRanges: [192.168.1.5/24]"), '"192.168.1.5/24" has host bits set; use 192.168.1.0/24'),
+    "host_bits_ipv6": (service_with("loadBalancerSourceRanges: ['2001:db8::1/64']"), "use 2001:db8::/64"),
+    "zeros_in_range": (service_with("loadBalancerSourceRanges: [010.0.0.0/8]"), "spec.loadBalancerSourceRanges"),
+    "zeros_in_length": (service_with("loadBalancerSourceRanges: [10.0.0.0/08]"), "spec.loadBalancerSourceRanges"),
+    "mapped_range": (service_with("loadBalancerSourceRanges: ['::ffff:10.0.0.0/104']"), "spec.loadBalancerSourceRanges"),
+    "zeros_in_external_ip": (service_with("externalIPs: [192.168.001.5]"), "spec.externalIPs"),
+    "mapped_external_ip": (service_with("externalIPs: ['::ffff:192.168.1.5']"), "spec.externalIPs"),
+    "zeros_in_cluster_ip": (service_with("clusterIP: 10.96.0.09"), "spec.clusterIP:"),
+    "mapped_cluster_ip": (service_with("clusterIP: '::ffff:10.96.0.9', clusterIPs: ['::ffff:10.96.0.9']"), "spec.clusterIPs"),
+    "annotation": (with_ranges("10.0.0.0/8, 192.168.1.5/24"), "load-balancer-source-ranges]"),
+}
 ACCEPTED = {
     "utf16": f"\ufeff{POOL}---\n{ASKS}".replace("\n", "\r\n").encode("utf-16-le"),
     "utf16_json_stream": f"\ufeff{POOL_JSON}{ASKS_JSON}".encode("utf-16-be"),
@@ -60,7 +77,10 @@ ACCEPTED = {
     "empty_status": f"{POOL}status: {{}}\n---\n{SERVICE}",  # as from MetalLB's ConfigMap converter
     "invalid_status": f"{POOL}status: {{assignedIPv4: many}}\n---\n{SERVICE}",
     "empty_policy": POOL + "---\n" + service_with("externalTrafficPolicy: '', sessionAffinity: ''"),
-    "lenient_ips": POOL + "---\n" + service_with("loadBalancerSourceRanges: [' 192.0.2.7/24 ', 010.0.100.0/08, '2001:0db8::/32'], externalIPs: [198.051.100.1]"),
+    "lenient_ips": POOL + "---\n" + service_with("loadBalancerSourceRanges: [' 192.0.2.0/24 ', '2001:0DB8::/32'], externalIPs: ['2001:0DB8:0::1']"),
+    "source_range_annotation": f"{POOL}---\n{with_ranges('192.0.2.0/24, 0.0.0.0/0 ')}",
+    "empty_source_range_annotation": f"{POOL}---\n{with_ranges(' ')}",
+    "overridden_source_range_annotation": f"{POOL}---\n{with_ranges('x', service_with('loadBalancerSourceRanges: [10.0.0.0/8]'))}",
     "one_port_twice": BOTH.replace("{port: 80}", "{name: a, port: 53, targetPort: dns-2}, {name: b, port: 53, protocol: UDP, targetPort: 0}"),
     "headless_without_ports": BOTH + "---\n{apiVersion: v1, kind: Service, metadata: {name: h}, spec: {clusterIP: None}}",
     "every_service_field": POOL + "---\n" + service_with(
