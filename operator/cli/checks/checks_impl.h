@@ -63,6 +63,12 @@ void check_migration_admission(struct checker *ck, json_object *speaker);
 /* Checks that each control plane VIP has one owner and that the control plane nodes are healthy. */
 void check_control_plane(struct checker *ck);
 
+/* ---- checks/static_pod_image.c ---- */
+
+/* Reports static Pods whose image the kubelet may not start again. Part of check_control_plane().
+ */
+void check_static_pod_image(struct checker *ck);
+
 /* ---- checks/crds.c ---- */
 
 /* Checks that the CRDs are installed and have every field that this release defines. */

@@ -122,4 +122,6 @@ void check_control_plane(struct checker *ck)
 				     kube_json_str(member, "name"), kube_json_str(member, "state"),
 				     kube_json_str(member, "apiServer"));
 	json_object_put(summary);
+	if (ck->f->sets & FACTS_DOCTOR)
+		check_static_pod_image(ck);
 }

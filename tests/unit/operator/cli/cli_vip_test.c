@@ -125,6 +125,52 @@ static void test_status(void **state)
 	}
 }
 
+static void test_static_pod_image(void **state)
+{
+	static const struct {
+		const char *image, *id, *pulled,
+			*secrets; /* The pulled image has the digest sha256:a. */
+		bool is_at_risk;
+	} cases[] = {
+		{"metallb-c:1", "sha256:c", "r:5000/metallb-c:1@sha256:a", "", true},
+		{"metallb-c:1", "metallb-c@sha256:b", "r/metallb-c:2", "", true}, /* an upgrade */
+		{"r/metallb-c:1", "r/metallb-c@sha256:a", "r/metallb-c:1", "{name: s}", true},
+		{"metallb-c:1-vip", "metallb-c@sha256:a", "r/metallb-c:1", "",
+		 true}, /* only a tag */
+		{"metallb-c@sha256:a", "metallb-c@sha256:a", "r/metallb-c:1", "", true},
+		{"metallb-c:1-vip", "metallb-c@sha256:b", "r/metallb-c:1", "{name: s}", false},
+		{"r:5000/m:1-vip@sha256:b", "", "r/metallb-c:1", "", false},
+		{"r:5000/m@sha256:b", "r:5000/m@sha256:b", "r/metallb-c:1", "", false},
+		{"r:5000/m:1", "r:5000/m@sha256:a", "r:5000/m@sha256:a", "", false},
+		{"docker.io/library/metallb-c:1", "sha256:a", "metallb-c:1@sha256:a", "", false},
+	};
+	static const char warning[] =
+		"warning: the control plane VIP's static Pod on a may not start after a reboot on "
+		"Kubernetes 1.35 or later: it has the speakers' image, which the kubelet pulls "
+		"with "
+		"another name or with a Secret\n";
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(facts_fini) struct facts facts = {.ns = "metallb-system"};
+		_cleanup_free_ char *mirror =
+			xasprintf("items: [{spec: {nodeName: a, containers: [{image: '%s'}]}, "
+				  "status: {containerStatuses: [{imageID: '%s'}]}}]",
+				  cases[i].image, cases[i].id);
+		_cleanup_free_ char *pods = xasprintf(
+			"items: [{spec: {containers: [{image: 'frr:1'}]}}, "
+			"{spec: {imagePullSecrets: [%s], containers: [{image: '%s', "
+			"command: [/operator], env: [{name: METALLB_POD_NAME}]}]}, "
+			"status: {containerStatuses: [{imageID: 'r/metallb-c@sha256:a'}]}}]",
+			cases[i].secrets, cases[i].pulled);
+
+		facts.results[FACT_VIP_PODS].value = parse(mirror);
+		facts.results[FACT_PODS].value = parse(pods);
+		assert_findings(&facts, FACTS_DOCTOR, cases[i].is_at_risk ? warning : "");
+		assert_findings(&facts, FACTS_STATUS, "");
+	}
+}
+
 static void test_bgp_collision(void **state)
 {
 	static const char collision[] =
@@ -172,6 +218,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pod_manifest),
 		cmocka_unit_test(test_status),
+		cmocka_unit_test(test_static_pod_image),
 		cmocka_unit_test(test_bgp_collision),
 	};
 
