@@ -191,7 +191,11 @@ bool responder_is_muted(const struct responder *r, unsigned ifindex)
 	return link && link->muted_until;
 }
 
-/* Sends probes, which leave the neighbors' caches unchanged (RFC 5227, section 2.1.1). */
+/*
+ * Requests the neighbors' own IPs. A neighbor that checks its IP after an outage would take the
+ * sender IP 0.0.0.0 for a conflict (RFC 5227, section 2.1.1). Only a neighbor outside the link's
+ * subnet gets that sender IP, because such a host may ignore any other.
+ */
 static void probes_send(struct responder *r, const struct usable_link *link,
 			const struct link_test *test)
 {
@@ -199,6 +203,8 @@ static void probes_send(struct responder *r, const struct usable_link *link,
 		const struct ip *to = &test->neighbors[i].ip;
 		struct ip from = to->family == IP_V6 ? link->link_local : (struct ip){IP_V4};
 
+		if (prefix_contains(&link->subnet, to))
+			from = link->ipv4;
 		responder_send_request(r, &(struct responder_request){link->ifindex, from, *to});
 	}
 }

@@ -621,6 +621,14 @@ bool links_usable_next(const struct links *l, size_t *pos, struct usable_link *o
 					    .named_only = link_is_redundant(l, link),
 					    .failover = link->failover};
 		out->ndp = out->link_local.family == IP_V6;
+		for (size_t i = 0; i < link->n_addrs && !out->ipv4.family; i++) {
+			const struct link_address *addr = &link->addrs[i];
+
+			if (addr->ip.family != IP_V4 || addr->prefix >= IP_BITS(IP_V4))
+				continue;
+			out->ipv4 = addr->ip;
+			out->subnet = prefix_of(&addr->ip, addr->prefix);
+		}
 		memcpy(out->name, link->info.name, sizeof(out->name));
 		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));
 		if (out->arp || out->ndp)

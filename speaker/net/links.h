@@ -26,6 +26,8 @@ struct usable_link {
 	struct ip link_local; /* source IP for NDP; set if `ndp` is true */
 	bool named_only;      /* used only by advertisements that name this interface */
 	unsigned failover;    /* changes whenever the link moves to another switch port */
+	struct ip ipv4;       /* the oldest IPv4 address with a subnet, or IP_NONE */
+	struct prefix subnet; /* of `ipv4` */
 };
 
 /* Reports whether an interface is excluded by name. See exclude.h. */

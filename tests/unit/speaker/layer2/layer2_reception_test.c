@@ -159,6 +159,26 @@ static void test_deaf_link_stays_silent(void **state)
 	assert_int_equal(lab->announcements[2], 2 * RESPONDER_ROUNDS);
 }
 
+/* A neighbor that checks its own IP would take the sender IP 0.0.0.0 for a conflict. */
+static void test_neighbors_in_the_subnet_get_ordinary_requests(void **state)
+{
+	struct lab *lab = *state;
+	struct usable_link link = {1, "eth", mac_of(101), true, .ipv4 = ip_of("192.0.2.101")};
+	struct arp_packet q;
+	struct l2_frame f;
+
+	peers_set(lab, false, false);
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	for (unsigned len = 24; len <= 30; len += 6) {
+		link.subnet = prefix_of(&link.ipv4, len);
+		responder_link_set(lab->r, &link, lab->now);
+		responder_test_link(lab->r, 1);
+		assert_true(responder_output(lab->r, lab->now, &f));
+		assert_null(arp_decode(&q, f.data, f.len));
+		assert_true(ip_eq(&q.sender_ip, len == 24 ? &link.ipv4 : &(struct ip){IP_V4}));
+	}
+}
+
 /* After a repair, a client's request can arrive before the heartbeats of the real owner. */
 static void test_first_request_after_a_repair_gets_no_reply(void **state)
 {
@@ -467,6 +487,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_deaf_link_stays_silent),
+		TEST(test_neighbors_in_the_subnet_get_ordinary_requests),
 		TEST(test_prompt_reply_delays_nothing),
 		TEST(test_first_request_after_a_repair_gets_no_reply),
 		TEST(test_node_that_may_be_unable_to_send_needs_a_reply),

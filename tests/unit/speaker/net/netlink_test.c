@@ -111,6 +111,10 @@ static void test_events(void **state)
 	assert_false(links_has_address(links, 99, &ip));
 	assert_true(ip_parse("192.0.2.77", &ip));
 	assert_int_equal(links_find_by_subnet(links, &ip), usable(links, "eth0").ifindex);
+	struct usable_link eth0 = usable(links, "eth0");
+
+	assert_true(prefix_contains(&eth0.subnet, &ip));
+	assert_true(links_has_address(links, eth0.ifindex, &eth0.ipv4));
 	assert_true(ip_parse("192.0.3.1", &ip));
 	assert_int_equal(links_find_by_subnet(links, &ip), 0);
 	assert_true(section_apply(&r, "bridge made and up", links));

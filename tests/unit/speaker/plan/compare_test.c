@@ -428,6 +428,8 @@ static void test_responder_link_update(void **state)
 			      "neighbors cache only the MAC address"),
 		FIELD(struct usable_link, named_only),
 		FIELD(struct usable_link, failover),
+		FIELD_IGNORED(struct usable_link, ipv4, "neighbors cache only the MAC address"),
+		FIELD_IGNORED(struct usable_link, subnet, "neighbors cache only the MAC address"),
 	};
 
 	(void)state;
