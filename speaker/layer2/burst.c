@@ -208,7 +208,7 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 
 		if (!link)
 			continue;
-		l2_request_build(link, &q->from, &q->to, out);
+		l2_request_build(link, &q->from, &q->to, NULL, out);
 		return true;
 	}
 	return false;

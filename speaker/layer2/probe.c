@@ -15,9 +15,12 @@
 
 #define CLASSIFY_ROUNDS   2
 #define CLASSIFY_INTERVAL (100 * USEC_PER_MSEC)
-#define NEIGHBORS_MAX     16 /* cached classifications */
-#define CLAIMANTS_MAX     4  /* replying neighbors tracked per VIP */
-#define NEARBY_IPS        3  /* test IPs near the VIP, to detect proxy ARP */
+#define CONFIRM_DELAY     (100 * USEC_PER_MSEC) /* for the replies to the last broadcast */
+#define CONFIRM_INTERVAL  (50 * USEC_PER_MSEC)
+#define CONFIRM_TIMEOUT   (250 * USEC_PER_MSEC) /* after the last request */
+#define NEIGHBORS_MAX     16                    /* cached classifications */
+#define CLAIMANTS_MAX     4                     /* replying neighbors tracked per VIP */
+#define NEARBY_IPS        3                     /* test IPs near the VIP, to detect proxy ARP */
 #define ADJACENT_IPS      4 /* test IPs on each side of the VIP, to detect a proxy for a small range */
 
 /* The positions in neighbor.test_ips, after the nearby IPs. */
@@ -48,18 +51,26 @@ struct neighbor {
 	unsigned refs; /* probes that reference this neighbor */
 };
 
+/* A device that has replied for the VIP, or for which a switch has replied from its cache. */
+struct claimant {
+	struct link_peer peer;
+	struct neighbor *nb;                      /* NULL if the neighbor table was full */
+	enum { SEEN, ASKED, CONFIRMED } evidence; /* ASKED: no reply to unicast yet */
+};
+
 struct probe {
 	struct task task; /* first member */
 	struct ip ip, cluster_ip;
 	bool is_recheck;
-	usec_t started; /* when the first request is due */
-	unsigned n_sent;
+	bool confirming; /* The broadcasts have ended, and the rounds ask the claimants by unicast.
+			  */
+	usec_t started;  /* when the first request is due */
+	usec_t sent_at;
+	unsigned n_sent; /* broadcasts or, while confirming, unicasts */
 	unsigned *ifindexes;
 	size_t n_ifindexes;
-	struct neighbor *claimants[CLAIMANTS_MAX]; /* NULL if the neighbor table was full */
+	struct claimant claimants[CLAIMANTS_MAX];
 	size_t n_claimants;
-	struct mac mac; /* the last claimant that could not be classified */
-	unsigned ifindex;
 };
 
 /* A node IP and the MAC address last seen for it. */
@@ -92,8 +103,8 @@ static void probe_free(struct probes *p, struct probe *probe)
 {
 	deadlines_set(&p->deadlines, &probe->task.deadline, USEC_NEVER);
 	for (size_t i = 0; i < probe->n_claimants; i++)
-		if (probe->claimants[i])
-			probe->claimants[i]->refs--;
+		if (probe->claimants[i].nb)
+			probe->claimants[i].nb->refs--;
 	free(probe->ifindexes);
 	free(probe);
 }
@@ -151,7 +162,7 @@ bool probes_is_rechecking(const struct probes *p, const struct ip *ip)
 {
 	const struct probe *probe = table_find_n(&p->running, ip, sizeof(*ip));
 
-	return probe && probe->is_recheck && probe->n_sent > 0;
+	return probe && probe->is_recheck && (probe->n_sent > 0 || probe->confirming);
 }
 
 void probes_cancel_recheck(struct probes *p, const struct ip *ip)
@@ -325,47 +336,71 @@ static enum kind kind_of(const struct neighbor *nb)
 	return HOST;
 }
 
+static enum kind claimant_kind(const struct claimant *c)
+{
+	return c->nb ? c->nb->kind : HOST_OR_PROXY;
+}
+
+static bool needs_confirmation(const struct claimant *c)
+{
+	return c->evidence != CONFIRMED && claimant_kind(c) != ROUTER && claimant_kind(c) != NODE;
+}
+
+/* Skips the probe's remaining broadcasts or unicasts if they have found what they look for. */
+static void probe_shorten(struct probes *p, struct probe *probe, usec_t now)
+{
+	bool found = false, settled = probe->confirming;
+
+	for (size_t i = 0; i < probe->n_claimants; i++) {
+		const struct claimant *c = &probe->claimants[i];
+
+		found |= claimant_kind(c) == HOST &&
+			 (!probe->confirming || c->evidence == CONFIRMED);
+		settled &= !needs_confirmation(c);
+	}
+	if (!found && !settled)
+		return;
+	probe->task.rounds_left = 0;
+	deadlines_set(&p->deadlines, &probe->task.deadline, now);
+}
+
 static void neighbor_classify(struct probes *p, struct neighbor *nb, usec_t now)
 {
 	nb->kind = kind_of(nb);
 	nb->classified_at = now;
 	deadlines_set(&p->deadlines, &nb->task.deadline, USEC_NEVER);
-	if (nb->kind != HOST)
-		return;
 	table_for_each (&p->running, e) {
 		struct probe *probe = e->value;
 
-		for (size_t i = 0; i < probe->n_claimants; i++) {
-			if (probe->claimants[i] != nb)
-				continue;
-			probe->task.rounds_left = 0;
-			deadlines_set(&p->deadlines, &probe->task.deadline, now);
-		}
+		for (size_t i = 0; i < probe->n_claimants; i++)
+			if (probe->claimants[i].nb == nb)
+				probe_shorten(p, probe, now);
 	}
 }
 
-static void claimant_add(struct probes *p, struct probe *probe, const struct mac *mac,
-			 unsigned ifindex, usec_t now)
+static void claimant_observe(struct probes *p, struct probe *probe, const struct mac *mac,
+			     unsigned ifindex, enum probe_frame frame, usec_t now)
 {
-	struct neighbor *nb;
+	struct claimant *c = probe->claimants, *end = c + probe->n_claimants;
 
-	if (probe->n_claimants == CLAIMANTS_MAX)
-		return;
-	nb = neighbor_get(p, probe, mac, ifindex, now);
-	for (size_t i = 0; i < probe->n_claimants; i++)
-		if (probe->claimants[i] == nb)
+	while (c < end && (c->peer.ifindex != ifindex || !mac_eq(&c->peer.mac, mac)))
+		c++;
+	if (c == end) {
+		if (probe->n_claimants == CLAIMANTS_MAX)
 			return;
-	probe->claimants[probe->n_claimants++] = nb;
-	if (nb) {
-		nb->refs++;
-		return;
+		*c = (struct claimant){{ifindex, *mac}, neighbor_get(p, probe, mac, ifindex, now)};
+		probe->n_claimants++;
+		if (c->nb)
+			c->nb->refs++;
 	}
-	probe->mac = *mac;
-	probe->ifindex = ifindex;
+	if (frame == PROBE_UNPROMPTED || (frame == PROBE_REPLY && c->evidence == ASKED))
+		c->evidence = CONFIRMED;
+	if (probe->confirming && c->evidence == CONFIRMED)
+		probe_shorten(p, probe, now);
 }
 
 void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
-		    usec_t now)
+		    enum probe_frame frame, usec_t now)
 {
 	struct node_address *node = table_find_n(&p->node_set, ip, sizeof(*ip));
 	struct probe *probe;
@@ -375,7 +410,7 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 	probe = table_find_n(&p->running, ip, sizeof(*ip));
 	for (size_t i = 0; probe && i < probe->n_ifindexes; i++)
 		if (probe->ifindexes[i] == ifindex)
-			claimant_add(p, probe, mac, ifindex, now);
+			claimant_observe(p, probe, mac, ifindex, frame, now);
 	struct neighbor *nb = neighbor_find(p, mac, ifindex);
 
 	if (!nb)
@@ -405,72 +440,83 @@ void probes_observe_proxy(struct probes *p, const struct mac *mac, unsigned ifin
  * all hosts, and would point their neighbor caches at the other host.
  */
 static void request_build(const struct usable_link *link, const struct ip *ip, bool is_probe,
-			  struct l2_frame *out)
+			  const struct mac *owner, struct l2_frame *out)
 {
 	struct ip unspecified = {.family = ip->family};
 	bool from_own = !is_probe && ip->family == IP_V6;
 
-	l2_request_build(link, from_own ? &link->link_local : &unspecified, ip, out);
+	l2_request_build(link, from_own ? &link->link_local : &unspecified, ip, owner, out);
 }
 
 /* ---- scheduling ---- */
 
-static void result_add(struct probes *p, const struct probe *probe, bool in_use, bool ambiguous,
-		       const struct mac *mac, unsigned ifindex)
-{
-	ARRAY_GROW(p->results, p->n_results, p->cap_results);
-	p->results[p->n_results++] = (struct responder_probe){.ip = probe->ip,
-							      .is_recheck = probe->is_recheck,
-							      .sent = probe->n_sent >= PROBE_ROUNDS,
-							      .replied = probe->n_claimants > 0,
-							      .in_use = in_use,
-							      .ambiguous = in_use && ambiguous,
-							      .mac = *mac,
-							      .ifindex = ifindex};
-}
-
 /*
- * Outputs the result after the last round, or waits until the neighbors that replied for the VIP
- * are classified.
+ * Outputs the result after the last round. Before that, waits until the claimants are classified,
+ * and starts the confirmation if one of them may be a host.
  */
 static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 {
 	usec_t wait = 0;
-	const struct neighbor *host = NULL;
-	bool unknown = false;
+	const struct claimant *host = NULL;
+	bool sent = probe->n_sent >= PROBE_ROUNDS, replied = sent && probe->n_claimants > 0;
 
 	for (size_t i = 0; i < probe->n_claimants; i++) {
-		const struct neighbor *nb = probe->claimants[i];
+		const struct claimant *c = &probe->claimants[i];
+		enum kind kind = claimant_kind(c);
 
-		unknown |= !nb;
-		if (nb && (nb->kind == HOST || (nb->kind == HOST_OR_PROXY && !host)))
-			host = nb;
-		if (nb && nb->kind == UNCLASSIFIED && nb->classified_at > wait)
-			wait = nb->classified_at;
+		if (c->evidence == ASKED)
+			continue;
+		replied = true;
+		if (kind == HOST || (kind == HOST_OR_PROXY && !host))
+			host = c;
+		if (kind == UNCLASSIFIED)
+			wait = MAX(wait, c->nb->classified_at);
 	}
-	bool certain = host && host->kind == HOST;
+	bool certain = host && claimant_kind(host) == HOST;
 
 	if (!certain && wait > 0) { /* neighbor_classify() may resume the probe earlier. */
 		deadlines_set(&p->deadlines, &probe->task.deadline, wait > now ? wait : now + 1);
 		return;
 	}
-	result_add(p, probe, host || unknown, !certain, host ? &host->mac : &probe->mac,
-		   host ? host->ifindex : probe->ifindex);
+	if (host && host->evidence != CONFIRMED && !probe->confirming) {
+		probe->confirming = true;
+		probe->task.rounds_left = PROBE_CONFIRM_ROUNDS;
+		probe->task.at = probe->n_sent = 0;
+		deadlines_set(&p->deadlines, &probe->task.deadline, probe->sent_at + CONFIRM_DELAY);
+		return;
+	}
+	struct link_peer peer = host ? host->peer : (struct link_peer){};
+
+	ARRAY_GROW(p->results, p->n_results, p->cap_results);
+	p->results[p->n_results++] = (struct responder_probe){.ip = probe->ip,
+							      .is_recheck = probe->is_recheck,
+							      .sent = sent,
+							      .replied = replied,
+							      .in_use = host != NULL,
+							      .ambiguous = host && !certain,
+							      .mac = peer.mac,
+							      .ifindex = peer.ifindex};
 	table_del_n(&p->running, &probe->ip, sizeof(probe->ip));
 	probe_free(p, probe);
 }
 
 /* Builds the next request of the current round. Returns false when the round is complete. */
 static bool probe_next_request(struct probe *probe, const struct usable_link *links, size_t n,
-			       struct l2_frame *out)
+			       usec_t now, struct l2_frame *out)
 {
-	while (probe->task.at < probe->n_ifindexes) {
-		unsigned ifindex = probe->ifindexes[probe->task.at++];
-		const struct usable_link *link = l2_request_link(links, n, ifindex, &probe->ip);
+	while (probe->task.at < (probe->confirming ? probe->n_claimants : probe->n_ifindexes)) {
+		unsigned at = probe->task.at++;
+		struct claimant *c = probe->confirming ? &probe->claimants[at] : NULL;
+		const struct usable_link *link = l2_request_link(
+			links, n, c ? c->peer.ifindex : probe->ifindexes[at], &probe->ip);
 
-		if (!link)
+		if (!link || (c && !needs_confirmation(c)))
 			continue;
-		request_build(link, &probe->ip, !probe->is_recheck, out);
+		request_build(link, &probe->ip, !c && !probe->is_recheck, c ? &c->peer.mac : NULL,
+			      out);
+		if (c)
+			c->evidence = ASKED;
+		probe->sent_at = now;
 		probe->n_sent++;
 		return true;
 	}
@@ -488,7 +534,13 @@ static bool neighbor_next_request(struct probes *p, struct neighbor *nb,
 
 		if (!link || !ip->family)
 			continue;
-		request_build(link, ip, at <= TEST_FAR, out);
+		/*
+		 * A host that is probing this IP for itself would take a broadcast for a conflict
+		 * (RFC 5227, section 2.1.1). A sender IP is no way out: many routers do proxy ARP
+		 * only for requests that have one, and would pass as proxies for their own IPs.
+		 */
+		request_build(link, ip, at <= TEST_FAR, NULL, out);
+		memcpy(out->data, nb->mac.b, MAC_LEN);
 		return true;
 	}
 	return false;
@@ -504,6 +556,8 @@ static usec_t round_finish(struct task *t, usec_t now)
 	t->rounds_left--;
 	if (!t->is_probe)
 		return t->rounds_left > 0 ? now + CLASSIFY_INTERVAL : nb->classified_at;
+	if (probe->confirming)
+		return now + (t->rounds_left > 0 ? CONFIRM_INTERVAL : CONFIRM_TIMEOUT);
 	if (t->rounds_left > 0)
 		return probe->started + (PROBE_ROUNDS - t->rounds_left) * PROBE_INTERVAL;
 	return probe->started + PROBE_REPLY_TIMEOUT;
@@ -525,7 +579,7 @@ bool probes_output(struct probes *p, const struct usable_link *links, size_t n_l
 			continue;
 		}
 		if (t->is_probe
-			    ? probe_next_request((struct probe *)t, links, n_links, out)
+			    ? probe_next_request((struct probe *)t, links, n_links, now, out)
 			    : neighbor_next_request(p, (struct neighbor *)t, links, n_links, out))
 			return true;
 		deadlines_set(&p->deadlines, d, round_finish(t, now));

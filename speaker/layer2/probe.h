@@ -7,16 +7,21 @@
  * further requests that classify the sender: a router also replies for unused IPs, and a node also
  * replies for its node IP or for a cluster IP. A proxy for only a few IPs is hard to distinguish
  * from a host that has them all, so such a result is marked as ambiguous.
+ *
+ * A switch with ARP or NDP suppression replies from its cache, also for a host that has released
+ * the IP, but it forwards unicast requests (RFC 9161). A host therefore counts only if it also
+ * replies to one of those, or uses the IP unprompted.
  */
 #ifndef METALLB_LAYER2_PROBE_H
 #define METALLB_LAYER2_PROBE_H
 
 #include "speaker/layer2/responder.h"
 
-#define PROBE_ROUNDS        3
-#define PROBE_INTERVAL      (200 * USEC_PER_MSEC)
-#define PROBE_REPLY_TIMEOUT (700 * USEC_PER_MSEC) /* reply timeout, from the first probe */
-#define PROBE_CLASSIFY_TIME (300 * USEC_PER_MSEC) /* time to classify a host that replies */
+#define PROBE_ROUNDS         3
+#define PROBE_INTERVAL       (200 * USEC_PER_MSEC)
+#define PROBE_REPLY_TIMEOUT  (700 * USEC_PER_MSEC) /* reply timeout, from the first probe */
+#define PROBE_CLASSIFY_TIME  (300 * USEC_PER_MSEC) /* time to classify a host that replies */
+#define PROBE_CONFIRM_ROUNDS 8 /* unicast requests until a host counts as absent */
 
 #define PROBE_NEIGHBOR_TTL (60 * USEC_PER_SEC) /* lifetime of a classification */
 #define PROBE_NODES_MAX    1024                /* maximum number of node IPs */
@@ -46,9 +51,16 @@ void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 bool probes_is_node_mac(const struct probes *p, const struct mac *mac);
 /* Reports whether `ip` is one of those node IPs. */
 bool probes_is_node_ip(const struct probes *p, const struct ip *ip);
+
+enum probe_frame {
+	PROBE_OVERHEARD,  /* may be a reply to another host */
+	PROBE_REPLY,      /* to this node */
+	PROBE_UNPROMPTED, /* a request or a gratuitous ARP, which no cache sends */
+};
+
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
-		    usec_t now);
+		    enum probe_frame frame, usec_t now);
 /* Notes, after probes_observe(), that the frame's flags mark its sender as a proxy. */
 void probes_observe_proxy(struct probes *p, const struct mac *mac, unsigned ifindex);
 

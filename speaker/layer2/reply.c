@@ -113,6 +113,14 @@ static void arp_reply(const struct usable_link *link, const struct arp_packet *q
 	arp_encode(&a, reply->data);
 }
 
+static enum probe_frame arp_frame_of(const struct arp_packet *q, bool is_reply)
+{
+	if (q->op == ARP_OP_REQUEST || ip_eq(&q->sender_ip, &q->target_ip))
+		return PROBE_UNPROMPTED;
+	/* A host may broadcast its replies (RFC 5227, section 2.6). */
+	return is_reply || mac_is_broadcast(&q->eth_dst) ? PROBE_REPLY : PROBE_OVERHEARD;
+}
+
 static enum responder_result arp_handle(struct responder *r, const struct usable_link *link,
 					const struct arp_packet *q, usec_t now,
 					struct l2_frame *reply)
@@ -122,7 +130,8 @@ static enum responder_result arp_handle(struct responder *r, const struct usable
 
 	if (mac_is_ours(r, &q->sender_mac))
 		return RESPONDER_OWN;
-	probes_observe(r->probes, &q->sender_ip, &q->sender_mac, link->ifindex, now);
+	probes_observe(r->probes, &q->sender_ip, &q->sender_mac, link->ifindex,
+		       arp_frame_of(q, is_reply), now);
 	inspection_observe(r, link->ifindex, q, now);
 	addr = responder_find_address(r, &q->sender_ip);
 	/* The sender of a gratuitous ARP may be a VIP, which is no witness. */
@@ -209,7 +218,11 @@ static enum responder_result ndp_handle(struct responder *r, const struct usable
 
 	if (mac_is_ours(r, q->has_lla ? &q->lla : &q->eth_src))
 		return RESPONDER_OWN;
-	probes_observe(r->probes, sender, q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	probes_observe(r->probes, sender, q->has_lla ? &q->lla : &q->eth_src, link->ifindex,
+		       q->type == NDP_SOLICIT ? PROBE_UNPROMPTED
+		       : is_reply             ? PROBE_REPLY
+					      : PROBE_OVERHEARD,
+		       now);
 	/* A host sets Override in its reply to a probe, and a proxy does not (RFC 4861,
 	 * section 7.2.4). */
 	if (q->type == NDP_ADVERTISE && q->has_lla &&

@@ -15,10 +15,10 @@ const struct usable_link *l2_request_link(const struct usable_link *links, size_
 }
 
 static void arp_fill(const struct usable_link *link, const struct ip *from, const struct ip *to,
-		     struct l2_frame *out)
+		     const struct mac *owner, struct l2_frame *out)
 {
 	struct arp_packet q = {
-		.eth_dst = mac_broadcast,
+		.eth_dst = owner ? *owner : mac_broadcast,
 		.eth_src = link->mac,
 		.op = ARP_OP_REQUEST,
 		.sender_mac = link->mac,
@@ -32,14 +32,14 @@ static void arp_fill(const struct usable_link *link, const struct ip *from, cons
 }
 
 static void ndp_fill(const struct usable_link *link, const struct ip *from, const struct ip *to,
-		     struct l2_frame *out)
+		     const struct mac *owner, struct l2_frame *out)
 {
 	struct ip group = ndp_solicited_node(to);
 	struct ndp_packet q = {
-		.eth_dst = ndp_group_mac(&group),
+		.eth_dst = owner ? *owner : ndp_group_mac(&group),
 		.eth_src = link->mac,
 		.src = *from,
-		.dst = group,
+		.dst = owner ? *to : group,
 		.type = NDP_SOLICIT,
 		.target = *to,
 		.has_lla = !ip_is_unspecified(from),
@@ -53,11 +53,11 @@ static void ndp_fill(const struct usable_link *link, const struct ip *from, cons
 }
 
 void l2_request_build(const struct usable_link *link, const struct ip *from, const struct ip *to,
-		      struct l2_frame *out)
+		      const struct mac *owner, struct l2_frame *out)
 {
 	out->ifindex = link->ifindex;
 	if (to->family == IP_V4)
-		arp_fill(link, from, to, out);
+		arp_fill(link, from, to, owner, out);
 	else
-		ndp_fill(link, from, to, out);
+		ndp_fill(link, from, to, owner, out);
 }

@@ -13,9 +13,10 @@ const struct usable_link *l2_request_link(const struct usable_link *links, size_
 					  unsigned ifindex, const struct ip *to);
 /*
  * Builds a request for the MAC address of `to`. `from` is the source IP, which is 0.0.0.0 or :: in
- * a probe. The frame is broadcast, or multicast for IPv6.
+ * a probe. The request is unicast to `owner`. If that is NULL, it is broadcast, or multicast for
+ * IPv6.
  */
 void l2_request_build(const struct usable_link *link, const struct ip *from, const struct ip *to,
-		      struct l2_frame *out);
+		      const struct mac *owner, struct l2_frame *out);
 
 #endif

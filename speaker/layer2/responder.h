@@ -201,7 +201,7 @@ struct responder_probe {
 	struct ip ip;
 	bool is_recheck; /* requested by responder_recheck() */
 	bool sent;       /* A link was able to send the requests. */
-	bool replied;    /* by any host, including cluster nodes and proxy ARP routers */
+	bool replied;    /* by any host, including nodes, proxy ARP routers and caches */
 	bool in_use;
 	bool ambiguous; /* The conflicting host may be a proxy for a few IPs, or a node. */
 	struct mac mac; /* the conflicting host, if `in_use` is set */
