@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/config_pace.h"
 #include "metallb/config_state.h"
 #include "metallb/strs.h"
 #include "metallb/xalloc.h"
@@ -29,6 +30,7 @@ struct reconcile {
 	struct reconcile_context ctx;
 	struct outbox outbox;
 	struct config_loader loader;
+	struct config_pace pace;
 	struct status_writes *writes;
 	struct write_conflicts conflicts;
 	struct network_reports reports;
@@ -296,6 +298,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 		config_loader_build(&r->loader, r->ctx.cache, wall - r->ctx.wall_offset, &old);
 
 	r->config_dirty = false;
+	config_pace_rebuilt(&r->pace, r->ctx.cache, wall - r->ctx.wall_offset);
 	report_errors(r, wall);
 	/* A pool restored from a backup may have the same spec but a stale status. */
 	pool_status_enqueue(&r->ctx);
@@ -367,6 +370,11 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	struct reconcile *r = user;
 	usec_t wall = r->ctx.wall_offset + now;
 
+	/* No Service is reconciled with an outdated configuration. */
+	if (r->config_dirty && now < r->pace.due) {
+		step->requeue_at = r->pace.due;
+		return;
+	}
 	if (r->draining || !prepare(r, wall))
 		return;
 	if (strcmp(key, PENDING_KEY) != 0) {

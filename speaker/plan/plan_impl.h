@@ -5,6 +5,7 @@
 #ifndef SPEAKER_PLAN_PLAN_IMPL_H
 #define SPEAKER_PLAN_PLAN_IMPL_H
 
+#include "metallb/config_pace.h"
 #include "speaker/plan/balance.h"
 #include "speaker/plan/forwarding.h"
 #include "speaker/plan/node_health.h"
@@ -22,12 +23,14 @@ struct plan {
 	struct services *services;
 	struct config_history history;
 	struct config_errors config_errors;
+	struct config_pace pace;
 	const struct random_source *random;
 	bool (*list_failed)(void *user, enum api_kind kind); /* See struct plan_spec. */
 	void *user;
 
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
+	bool services_changed; /* A Service or its endpoints changed since the last iteration. */
 	bool nodes_changed; /* Reannounce the VIPs that this node still owns after the elections. */
 	bool withdraw;      /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
 	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */

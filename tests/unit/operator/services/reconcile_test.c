@@ -517,6 +517,46 @@ static void test_cost(void **ctx)
 	lab_free(lab);
 }
 
+/* Edits a pool every 10 ms, and returns the number of rebuilds. */
+static uint64_t burst(struct lab *lab, int n_edits)
+{
+	uint64_t before = reconcile_metrics(lab->reconcile).updates;
+
+	for (int i = 0; i < n_edits; i++) {
+		_cleanup_free_ char *addresses = xasprintf("192.0.2.%d/32", i);
+
+		put_pool(lab, 0, addresses, 0);
+		run(lab, 10 * MS);
+	}
+	return reconcile_metrics(lab->reconcile).updates - before;
+}
+
+static void test_burst_of_changes(void **)
+{
+	struct lab *lab = lab_new();
+
+	for (int i = 0; i < 200; i++) {
+		_cleanup_free_ char *text =
+			xasprintf("{'metadata':{'namespace':'" NS "','name':'p%d'},'spec':{"
+				  "'autoAssign':false,'addresses':['10.1.%d.0/24']}}",
+				  i, i);
+
+		put(lab, API_IPADDRESSPOOL, text);
+	}
+	mark_synced(lab);
+	run(lab, S);
+	assert_int_equal(burst(lab, 3), 3);
+	assert_in_range(burst(lab, 200), 1, 25);
+	/* The Service waits for the last edit, which no further input pushes through. */
+	put_pool(lab, 0, "198.51.100.1/32", 0);
+	put_service(lab, "web", "");
+	run(lab, 10 * MS);
+	expect(&lab->patches, "");
+	run(lab, 100 * MS);
+	expect(&lab->patches, "web: 198.51.100.1 Allocated; ");
+	lab_free(lab);
+}
+
 /* Pool status writes are rate limited because every speaker watches the pools. */
 static void test_counters(void **ctx)
 {
@@ -902,6 +942,7 @@ int main(void)
 		cmocka_unit_test(test_event_for_a_cause_that_returns),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),
+		cmocka_unit_test(test_burst_of_changes),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_restored_service_is_counted),
 		cmocka_unit_test(test_invalid_pool_event_repeats),

@@ -1449,12 +1449,78 @@ static void test_peer_with_the_default_gateway(void **ctx)
 	lab_free(lab);
 }
 
+/* ---- bursts of configuration changes ---- */
+
+static void other_pool_put(struct lab *lab, int number, int revision)
+{
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'namespace':'" NS "','name':'p%d','labels':{'r':'%d'}},"
+			  "'spec':{'addresses':['10.2.%d.0/24']}}",
+			  number, revision, number);
+
+	put(lab, API_IPADDRESSPOOL, text);
+}
+
+/* Relabels a pool every 10 ms, and returns the number of rebuilds. */
+static uint64_t burst(struct lab *lab, int n_edits)
+{
+	uint64_t before = plan_stats(lab->plan).updates;
+
+	for (int i = 0; i < n_edits; i++) {
+		other_pool_put(lab, i, (int)(lab->now / MS));
+		run(lab, 10 * MS);
+	}
+	return (plan_stats(lab->plan).updates - before) / 2; /* Each also updates the Service. */
+}
+
+static void test_burst_of_changes(void **)
+{
+	static const char l2[] = "{'metadata':{'namespace':'" NS "','name':'l2'}}";
+	struct lab *lab = lab_new();
+
+	for (int i = 0; i < 200; i++)
+		other_pool_put(lab, i, 0);
+	run(lab, 30 * S);
+	assert_int_equal(burst(lab, 4), 4);
+	assert_in_range(burst(lab, 200), 1, 25);
+	/* The last change is applied without further input. */
+	cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
+	run(lab, 10 * MS);
+	assert_true(replies_to_arp(lab));
+	assert_in_range(plan_deadline(lab->plan), 0, lab->now + 100 * MS);
+	run(lab, 100 * MS);
+	assert_false(replies_to_arp(lab));
+	/* A change of a Service, its endpoints or a Node ends the delay. */
+	static const struct {
+		enum api_kind kind;
+		const char *json;
+	} changes[] = {
+		{API_SERVICE,
+		 "{'metadata':{'namespace':'d','name':'new'},'spec':{'type':'LoadBalancer'}}"},
+		{API_ENDPOINTSLICE, "{'metadata':{'namespace':'d','name':'new-1','labels':{"
+				    "'kubernetes.io/service-name':'new'}},'addressType':'IPv4'}"},
+		{API_NODE, "{'metadata':{'name':'node2'}}"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
+		burst(lab, 20);
+		put(lab, API_L2ADVERTISEMENT, l2);
+		put(lab, changes[i].kind, changes[i].json);
+		run(lab, 10 * MS);
+		assert_int_equal(plan_context(lab->plan)->cfg->n_l2advs, 1);
+		cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
+		run(lab, S);
+	}
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_vip_stays_until_its_last_service_is_deleted),
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
+		cmocka_unit_test(test_burst_of_changes),
 		cmocka_unit_test(test_readiness_awaits_passwords),
 		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_termination_without_response),
