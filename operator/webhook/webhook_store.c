@@ -11,6 +11,7 @@
 
 #include "metallb/arena.h"
 #include "metallb/cache_watch.h"
+#include "metallb/revision.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 
@@ -23,6 +24,7 @@ struct webhook_store {
 	struct arena *lists;            /* backs the arrays in `built` */
 	struct admit_snapshot built;
 	bool changed, config_changed;
+	bool pools_touched; /* see is_touch() */
 	void (*on_change)(void *user);
 	void *user;
 };
@@ -101,17 +103,40 @@ static void *decode_service(struct json_object *o, struct err *err)
 
 /* ---- lifecycle ---- */
 
+/*
+ * Reports whether a pool has changed at most in its status, annotations and Helm revision. The
+ * review of a pool then needs no rebuild, which would make a Helm upgrade take quadratic time.
+ * Other reviews do, because the findings point to the objects.
+ */
+static bool is_touch(const struct api_object *before, const struct api_object *after)
+{
+	if (!before || !after || after->kind != API_IPADDRESSPOOL ||
+	    before->meta.labels.n != after->meta.labels.n)
+		return false;
+	for (size_t i = 0; i < after->meta.labels.n; i++) {
+		const struct kv *a = &before->meta.labels.items[i],
+				*b = &after->meta.labels.items[i];
+
+		if (strcmp(a->key, b->key) != 0 ||
+		    (strcmp(a->value, b->value) != 0 && strcmp(a->key, LABEL_REVISION) != 0))
+			return false;
+	}
+	return before->meta.generation == after->meta.generation &&
+	       strcmp(before->meta.uid, after->meta.uid) == 0;
+}
+
 static void on_object(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
 	struct webhook_store *s = user;
 
 	(void)key;
-	(void)before;
-	(void)after;
 	s->changed = true;
 	if (kind == API_CONFIGURATIONSTATE)
 		return;
-	s->config_changed = true;
+	if (is_touch(before, after))
+		s->pools_touched = true;
+	else
+		s->config_changed = true;
 	if (kind != API_NODE && kind != API_NAMESPACE) /* only kinds that this webhook admits */
 		s->on_change(s->user);
 }
@@ -206,7 +231,7 @@ static void list_all(struct webhook_store *s)
 		kube_store_list(kube_informer_store(s->services), s->lists, &s->built.n_services);
 }
 
-void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out)
+void webhook_store_snapshot(struct webhook_store *s, enum api_kind kind, struct admit_snapshot *out)
 {
 	if (s->changed)
 		list_all(s);
@@ -214,7 +239,8 @@ void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out)
 	s->built.backend = out->backend;
 	s->built.frrk8s_namespace_known = out->frrk8s_namespace_known;
 	s->built.ignores_metallb = out->ignores_metallb;
-	if (s->config_changed) {
+	if (s->config_changed || (s->pools_touched && kind != API_IPADDRESSPOOL)) {
+		s->pools_touched = false;
 		admit_snapshot_fini(&s->built);
 		admit_snapshot_build(&s->built);
 	}

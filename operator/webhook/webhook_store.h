@@ -25,11 +25,12 @@ usec_t webhook_store_watching_since(const struct webhook_store *s);
 /* Shortens the backoff of interrupted watches. Call it whenever a request is handled. */
 void webhook_store_retry_soon(struct webhook_store *s);
 /*
- * Fills in *out with the cached objects and the configuration built from them. The caller first
- * sets ns, backend and the two flags. The result is borrowed until the event loop runs
- * again.
+ * Fills in *out with the cached objects and the configuration built from them, for a review of
+ * `kind`. The caller first sets ns, backend and the two flags. The result is borrowed until the
+ * event loop runs again.
  */
-void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out);
+void webhook_store_snapshot(struct webhook_store *s, enum api_kind kind,
+			    struct admit_snapshot *out);
 
 /* Invalidates the cached configuration. Call it when the BGP backend changes. */
 void webhook_store_invalidate(struct webhook_store *s);

@@ -225,3 +225,23 @@ def test_warning_names_exactly_the_services_that_lose_their_ips(lab, registered)
         assert lab.addresses("any") == kept
     finally:
         lab.api.patch("IPAddressPool", "second", {"metadata": {"finalizers": None}}, SYSTEM)
+
+
+@pytest.mark.full
+def test_overlaps_follow_the_spec_across_helm_revisions(lab, registered):
+    """The webhook skips the rebuild for a pool that only has a new revision label."""
+    old, new = ([registered.plan.pool4(start, 4)] for start in (900, 950))
+
+    def revise(revision, addresses):
+        patch = {"metadata": {"labels": {"metallb.io/revision": revision}}, "spec": {"addresses": addresses}}
+        lab.api.patch("IPAddressPool", "first", patch, SYSTEM)
+
+    def overlaps(addresses):
+        code, text = apply_try(registered, json.dumps(manifest("IPAddressPool", "second", {"spec": {"addresses": addresses}})), "--dry-run=server")
+        assert code == 0 or "overlaps" in text, text
+        return code != 0
+
+    lab.pool("first", old)
+    for revision, addresses, free in (("a", old, new), ("b", old, new), ("c", new, old)):
+        revise(revision, addresses)
+        lab.wait(lambda used=addresses, free=free: overlaps(used) and not overlaps(free), 20, f"the ranges of revision {revision}")
