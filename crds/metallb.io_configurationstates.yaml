@@ -192,6 +192,16 @@ spec:
                     type: array
                     items:
                       type: string
+                  announcedVIPs:
+                    description: Provisional VIPs that the node announces, for the operator to confirm.
+                    type: array
+                    items:
+                      type: string
+                  declinedVIPs:
+                    description: Provisional VIPs that another host uses, for the operator to replace.
+                    type: array
+                    items:
+                      type: string
                   rpFilter:
                     description: Interfaces on which reverse path filtering drops VIP traffic.
                     type: array

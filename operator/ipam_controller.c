@@ -96,8 +96,9 @@ static void on_listed(void *user, enum api_kind kind)
 {
 	const struct ipam_controller *ctl = user;
 
-	(void)kind;
 	peer_status_listed(ctl->peers);
+	if (kind == API_CONFIGURATIONSTATE && cache_is_synced(ctl->cache))
+		reconcile_synced(ctl->reconcile, clock_now(), clock_wall());
 }
 
 static void on_enqueue(void *user, enum reconcile_target target, const char *key)

@@ -28,3 +28,23 @@ const struct api_condition *service_find_condition(const struct service *svc, co
 			return &svc->conditions[i];
 	return NULL;
 }
+
+bool condition_next_ip(const char **rest, struct ip *out)
+{
+	if (!ip_parse_n(*rest, strcspn(*rest, " ,;"), out))
+		return false;
+	*rest += strcspn(*rest, ",;");
+	*rest += strspn(*rest, ", ");
+	return true;
+}
+
+bool service_is_provisional(const struct service *svc, const struct ip *ip)
+{
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_PROVISIONAL);
+	struct ip listed;
+
+	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &listed);)
+		if (ip_eq(&listed, ip))
+			return true;
+	return false;
+}

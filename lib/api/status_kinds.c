@@ -192,6 +192,8 @@ static const struct field health_fields[] = {
 	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
 	{"subnets", FT_STRINGS, 0, STATE(subnets)},
 	{"defaultGateways", FT_STRINGS, 0, STATE(gateways)},
+	{"announcedVIPs", FT_STRINGS, 0, STATE(announced)},
+	{"declinedVIPs", FT_STRINGS, 0, STATE(declined)},
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 	{"addressesInPools", FT_LIST, FF_SKIP, .shape = &pool_address_shape},
 	{"linkDownRoutes", FT_LIST, FF_SKIP, .shape = &link_down_route_shape},

@@ -457,11 +457,9 @@ const char *allocator_node_of(const struct allocator *a, const struct ip *ip)
 	return entry ? entry->node : NULL;
 }
 
-bool allocator_cannot_work(const struct allocator *a, const struct ip *ip)
+const struct network_ip *allocator_find_network_ip(const struct allocator *a, const struct ip *ip)
 {
-	const struct network_ip *entry = network_ips_find(&a->network, ip);
-
-	return entry && entry->role != NETWORK_NODE;
+	return network_ips_find(&a->network, ip);
 }
 
 /* ---- counters ---- */

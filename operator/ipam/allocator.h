@@ -110,16 +110,14 @@ void allocator_set_config(struct allocator *a, const struct config *cfg);
  * allocations stay. Returns whether the IPs have changed.
  */
 bool allocator_set_network(struct allocator *a, struct network_ips *ips);
-/* Returns whether ip is a gateway or a broadcast address, so that it cannot work as a VIP. */
-bool allocator_cannot_work(const struct allocator *a, const struct ip *ip);
+/* Returns the role of ip in the nodes' network, borrowed until that changes, or NULL. */
+const struct network_ip *allocator_find_network_ip(const struct allocator *a, const struct ip *ip);
 /* Returns the name of the node with this IP, or NULL. */
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 
 /* Allocates exactly these IPs to svc, replacing its previous allocation. */
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_source source, struct err *err);
-/* The start of the error if no pool has an IP. The rest of that error quotes no tenant. */
-#define ALLOC_NO_IPS "no available IPs"
 /* Selects and allocates IPs for svc. *out lists IPv4 before IPv6. */
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 			const struct alloc_constraints *constraints, struct alloc_ips *out,
@@ -157,7 +155,10 @@ bool allocator_settle(struct allocator *a, const char *key);
  * status write, or in the status of a Service that has not settled.
  */
 bool allocator_is_unsettled(const struct allocator *a, const char *key, const struct ip *ip);
-/* Returns whether ip is a candidate for automatic allocation to svc, if the IP is available. */
+/*
+ * Returns whether ip is a candidate for automatic allocation to svc, if the IP is available and has
+ * no role in the nodes' network other than that of a node IP.
+ */
 bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
 			  const struct alloc_constraints *constraints, const struct ip *ip);
 /*

@@ -6,8 +6,6 @@
 
 #include "metallb/xalloc.h"
 
-#define POINT_TO_POINT_LEN 31
-
 void network_ips_add(struct network_ips *list, const struct ip *ip, enum network_role role,
 		     const char *node)
 {
@@ -15,45 +13,45 @@ void network_ips_add(struct network_ips *list, const struct ip *ip, enum network
 	list->items[list->n++] = (struct network_ip){*ip, role, node ? xstrdup(node) : NULL};
 }
 
-void network_ips_add_node(struct network_ips *list, const struct node *node)
+static void add_texts(struct network_ips *list, const struct strs *texts, enum network_role role,
+		      const char *node)
 {
 	struct ip ip;
 
-	for (size_t i = 0; i < node->addresses.n; i++)
-		if (ip_parse(node->addresses.items[i], &ip))
-			network_ips_add(list, &ip, NETWORK_NODE, node->obj.meta.name);
+	for (size_t i = 0; i < texts->n; i++)
+		if (ip_parse(texts->items[i], &ip))
+			network_ips_add(list, &ip, role, node);
+}
+
+void network_ips_add_node(struct network_ips *list, const struct node *node)
+{
+	add_texts(list, &node->addresses, NETWORK_NODE, node->obj.meta.name);
 }
 
 void network_ips_add_report(struct network_ips *list, const struct configuration_state *state)
 {
 	struct prefix subnet;
-	struct ip ip;
 
-	for (size_t i = 0; i < state->gateways.n; i++)
-		if (ip_parse(state->gateways.items[i], &ip))
-			network_ips_add(list, &ip, NETWORK_GATEWAY, NULL);
+	add_texts(list, &state->gateways, NETWORK_GATEWAY, NULL);
+	add_texts(list, &state->declined, NETWORK_HOST, NULL);
 	for (size_t i = 0; i < state->subnets.n; i++) {
-		if (!prefix_parse(state->subnets.items[i], &subnet) || subnet.ip.family != IP_V4 ||
-		    subnet.len >= POINT_TO_POINT_LEN)
+		if (!prefix_parse(state->subnets.items[i], &subnet) ||
+		    subnet.len >= IP_BITS(subnet.ip.family) - 1)
 			continue;
-		ip = prefix_last(&subnet);
-		network_ips_add(list, &ip, NETWORK_BROADCAST, NULL);
+		bool v4 = subnet.ip.family == IP_V4;
+		struct ip ip = v4 ? prefix_last(&subnet) : subnet.ip;
+
+		network_ips_add(list, &ip, v4 ? NETWORK_BROADCAST : NETWORK_ANYCAST, NULL);
 	}
 }
 
-void network_ips_add_described(struct network_ips *list, const char *text)
+void network_ips_add_declined(struct network_ips *list, const struct service *svc)
 {
-	for (enum network_role role = NETWORK_BROADCAST; role <= NETWORK_GATEWAY; role++) {
-		_cleanup_free_ char *suffix = xasprintf(" is %s", network_role_text(role));
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_DECLINED);
+	struct ip ip;
 
-		for (const char *end = text; (end = strstr(end, suffix)); end++) {
-			const char *space = memrchr(text, ' ', (size_t)(end - text));
-			struct ip ip;
-
-			if (space && ip_parse_n(space + 1, (size_t)(end - space - 1), &ip))
-				network_ips_add(list, &ip, role, NULL);
-		}
-	}
+	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
+		network_ips_add(list, &ip, NETWORK_HOST, NULL);
 }
 
 /* Orders by IP, then by node name. Entries without a node come last. */
@@ -121,9 +119,11 @@ const struct network_ip *network_ips_find(const struct network_ips *list, const 
 const char *network_role_text(enum network_role role)
 {
 	static const char *const text[] = {
-		[NETWORK_NODE] = "a node IP",
+		[NETWORK_HOST] = "in use by another host",
+		[NETWORK_ANYCAST] = "a subnet-router anycast address",
 		[NETWORK_BROADCAST] = "a broadcast address",
 		[NETWORK_GATEWAY] = "a default gateway",
+		[NETWORK_NODE] = "a node IP",
 	};
 
 	return text[role];

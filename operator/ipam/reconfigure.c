@@ -138,12 +138,9 @@ static void find_unusable(struct allocator *a)
 
 		for (size_t k = first; k < first + n; k++)
 			only_nodes &= a->network.items[k].node != NULL;
-		for (size_t k = first; k < first + n; k++) {
-			const struct network_ip *e = &a->network.items[k];
-
-			if (!only_nodes || e->role != NETWORK_NODE)
-				network_ips_add(&a->unusable, &e->ip, e->role, NULL);
-		}
+		for (size_t k = first; !only_nodes && k < first + n; k++)
+			network_ips_add(&a->unusable, &a->network.items[k].ip,
+					a->network.items[k].role, NULL);
 	}
 }
 

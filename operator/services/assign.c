@@ -41,6 +41,7 @@ const char *assigner_reason_text(enum assigner_reason reason)
 		[ASSIGNER_EXTERNAL_IPS] = "BlockedByExternalIPs",
 		[ASSIGNER_SHARING_CONFLICT] = "SharingConflict",
 		[ASSIGNER_IP_IN_USE] = "IPInUse",
+		[ASSIGNER_IP_DECLINED] = "IPDeclined",
 	};
 
 	return text[reason];
@@ -249,26 +250,10 @@ static void format_allocation(const struct alloc_info *b, struct buf *out)
 struct alloc_ips assigner_allocated_ips(const char *message)
 {
 	struct alloc_ips ips = {0};
-	const char *item = message;
 
-	while (ips.n < ALLOC_IPS_MAX && ip_parse_n(item, strcspn(item, " ,;"), &ips.ip[ips.n])) {
+	while (ips.n < ALLOC_IPS_MAX && condition_next_ip(&message, &ips.ip[ips.n]))
 		ips.n++;
-		item += strcspn(item, ",;");
-		if (*item != ',')
-			break;
-		item += strspn(item, ", ");
-	}
 	return ips;
-}
-
-void assigner_recall_network(const struct service *svc, struct network_ips *out)
-{
-	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
-
-	/* The other messages can quote a tenant's annotations. */
-	if (c && (strncmp(c->message, ALLOC_NO_IPS, strlen(ALLOC_NO_IPS)) == 0 ||
-		  strcmp(c->reason, assigner_reason_text(ASSIGNER_PARTIALLY_ALLOCATED)) == 0))
-		network_ips_add_described(out, c->message);
 }
 
 void pass_explain_invalid_request(struct assigner_pass *p)

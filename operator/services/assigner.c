@@ -32,6 +32,7 @@ struct assigner *assigner_free(struct assigner *as)
 		free(e->value);
 	}
 	table_fini(&as->pending);
+	network_ips_fini(&as->announced);
 	free(as);
 	return NULL;
 }
@@ -52,6 +53,26 @@ void assigner_set_config(struct assigner *as, const struct config *cfg)
 void assigner_set_network(struct assigner *as, struct network_ips *ips)
 {
 	as->recheck |= allocator_set_network(as->alloc, ips);
+}
+
+void assigner_set_announced(struct assigner *as, struct network_ips *ips)
+{
+	network_ips_fini(&as->announced);
+	network_ips_sort(ips);
+	as->announced = *ips;
+	*ips = (struct network_ips){};
+}
+
+bool assigner_has_news(const struct assigner *as, const struct service *svc)
+{
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_PROVISIONAL);
+	struct ip ip;
+
+	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
+		if (network_ips_find(&as->announced, &ip) ||
+		    allocator_find_network_ip(as->alloc, &ip))
+			return true;
+	return false;
 }
 
 void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n)
@@ -315,9 +336,10 @@ static void pass_allocate(struct assigner_pass *p)
 
 static void pass_run(struct assigner_pass *p)
 {
+	pass_load_declined(p);
 	if (!pass_check_preconditions(p) || !pass_families(p) || !pass_validate_current(p))
 		return;
-	bool restored = pass_restore(p);
+	bool restored = pass_restore(p) || pass_decline(p);
 
 	/* In a later pass, the order of the writes would decide which Service gets which IP. */
 	if (pass_add_family(p) || restored)
@@ -350,7 +372,7 @@ static void update_pending(struct assigner_pass *p, bool awaits_restore)
 	struct assigner *as = p->as;
 	struct pending_events *pending = table_find(&as->pending, p->requester.key);
 
-	if (!p->out->failed && !p->partial && !awaits_restore) {
+	if (!p->out->failed && !p->partial && !awaits_restore && !p->awaits_replacement) {
 		free(table_del(&as->pending, p->requester.key));
 		return;
 	}
@@ -459,6 +481,7 @@ static bool pass_protect(struct assigner_pass *p, const struct alloc_info *befor
 	pass_keep_foreign_status(p, before);
 	pass_report_conflicts(p, &before->ips);
 	pass_store_sharing(p);
+	pass_store_provisional(p);
 	bool unchanged = !out->managed || out->keep_ips || alloc_ips_equal(&out->ips, &p->status);
 
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);
@@ -498,7 +521,7 @@ void assigner_reconcile(struct assigner *as, const struct service *svc, usec_t w
 		pass_event(&p, true, ASSIGNER_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX
 			   " are deprecated, use metallb.io/");
-	if (awaits_restore && p.final_at > wall)
+	if (awaits_restore && p.final_at > wall && (!out->expires || p.final_at < out->expires))
 		out->expires = p.final_at;
 	update_pending(&p, awaits_restore);
 	as->recheck |= may_unblock_pending(&p, &before);

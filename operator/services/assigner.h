@@ -52,6 +52,7 @@ enum assigner_reason {
 	ASSIGNER_EXTERNAL_IPS,
 	ASSIGNER_SHARING_CONFLICT,
 	ASSIGNER_IP_IN_USE,
+	ASSIGNER_IP_DECLINED,
 	ASSIGNER_REASON_COUNT
 };
 /* Returns the reason string for Events and conditions, or NULL for ASSIGNER_NO_REASON. */
@@ -88,8 +89,9 @@ struct assigner_result {
 	const char *pool;     /* value of the pool annotation; NULL = none */
 	const char *last_ips; /* value of ANNOTATION_LAST_IPS; NULL = none */
 	const char *history;  /* message of ASSIGNER_HISTORY; "" = none, NULL = unchanged */
-	bool keep_condition;  /* leave the Allocated and Shareable conditions unchanged */
-	const char *sharing;  /* message of ASSIGNER_SHAREABLE; NULL = none */
+	bool keep_condition;  /* leave all conditions but ASSIGNER_HISTORY unchanged */
+	/* The messages of ASSIGNER_SHAREABLE and of the two conditions in api.h; NULL = none */
+	const char *sharing, *provisional, *declined;
 	struct assigner_condition condition;
 	struct assigner_event events[ASSIGNER_EVENTS_MAX];
 	size_t n_events;
@@ -129,13 +131,14 @@ void assigner_resync(struct assigner *as, const struct service **services, size_
 void assigner_observe(struct assigner *as, const struct service *svc, usec_t wall);
 /* Sets the IPs of the nodes' network, and takes over *ips; see allocator_set_network(). */
 void assigner_set_network(struct assigner *as, struct network_ips *ips);
-/*
- * Appends the gateways and broadcast addresses that svc's Allocated condition names as skipped. Use
- * this while the speakers' reports are missing, or a new leader would allocate exactly those IPs.
- */
-void assigner_recall_network(const struct service *svc, struct network_ips *out);
+/* Sets the provisional IPs that nodes announce, and takes over *ips. Their roles are ignored. */
+void assigner_set_announced(struct assigner *as, struct network_ips *ips);
+/* Returns whether the last two calls say something about a provisional IP of svc. */
+bool assigner_has_news(const struct assigner *as, const struct service *svc);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
 void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n);
+/* Returns when the Service began to lack an IP, or 0 if its conditions show no such lack. */
+usec_t assigner_pending_since(const struct service *svc);
 /* Returns whether svc is a LoadBalancer of our class. */
 bool assigner_manages(const struct assigner *as, const struct service *svc);
 /* Reconciles one Service and updates its allocation. Free *out with assigner_result_fini(). */

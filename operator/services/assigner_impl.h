@@ -12,8 +12,9 @@
 struct assigner {
 	const char *lb_class;
 	struct allocator *alloc;
-	struct table pending;     /* key -> struct pending_events */
-	const struct config *cfg; /* borrowed; may be NULL */
+	struct table pending;         /* key -> struct pending_events */
+	const struct config *cfg;     /* borrowed; may be NULL */
+	struct network_ips announced; /* sorted; see assigner_set_announced() */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
 };
@@ -40,7 +41,9 @@ struct assigner_pass {
 	bool status_ok;
 	bool duplicate; /* an IP in the status is valid, but another Service owns it */
 	bool request_ok, families_known, partial;
-	bool pools_searched; /* The pools were consulted, so a failure is explained per pool. */
+	bool replaced;           /* This pass has given up a provisional IP. */
+	bool awaits_replacement; /* It would have, but no other IP is free. */
+	bool pools_searched;     /* The pools were consulted, so a failure is explained per pool. */
 	struct err request_error, families_error, status_error;
 };
 
@@ -112,6 +115,18 @@ void pass_keep_foreign_status(struct assigner_pass *p, const struct alloc_info *
  * both Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
  */
 void pass_report_conflicts(struct assigner_pass *p, const struct alloc_ips *allocated);
+
+/* ---- provisional.c ---- */
+
+/* Carries the Declined condition over to the result, unless it has expired. */
+void pass_load_declined(struct assigner_pass *p);
+/*
+ * Takes one provisional IP that has turned out to be unusable out of p->current. Returns true if
+ * the Service got another IP for it.
+ */
+bool pass_decline(struct assigner_pass *p);
+/* Sets p->out->provisional. Call this before pass_store_history(). */
+void pass_store_provisional(struct assigner_pass *p);
 
 /* ---- restore.c ---- */
 

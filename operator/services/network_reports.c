@@ -6,6 +6,7 @@
 struct network_report {
 	char *node;
 	struct network_ips ips; /* sorted */
+	struct network_ips announced;
 };
 
 static void report_free(struct network_report *report)
@@ -13,6 +14,7 @@ static void report_free(struct network_report *report)
 	if (!report)
 		return;
 	network_ips_fini(&report->ips);
+	network_ips_fini(&report->announced);
 	free(report->node);
 	free(report);
 }
@@ -25,19 +27,32 @@ bool network_reports_update(struct network_reports *reports, const char *key,
 	if (!network_is_reported(state))
 		return false;
 	struct network_report *report = xcalloc(1, sizeof(*report));
+	struct ip ip;
 
 	report->node = xstrdup(state->node);
 	network_ips_add_report(&report->ips, state);
 	network_ips_sort(&report->ips);
+	/* A speaker announces a broadcast address like any other. */
+	for (size_t i = 0; i < state->announced.n; i++)
+		if (ip_parse(state->announced.items[i], &ip) &&
+		    !network_ips_find(&report->ips, &ip))
+			network_ips_add(&report->announced, &ip, NETWORK_HOST, NULL);
 	struct network_report *old = table_set(&reports->by_state, key, report);
-	bool changed = !old || !network_ips_equal(&old->ips, &report->ips);
+	bool changed = !old || !network_ips_equal(&old->ips, &report->ips) ||
+		       !network_ips_equal(&old->announced, &report->announced);
 
 	report_free(old);
 	return changed;
 }
 
-size_t network_reports_collect(struct network_reports *reports, const struct cache *cache,
-			       struct network_ips *out)
+static void append(struct network_ips *out, const struct network_ips *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		network_ips_add(out, &list->items[i].ip, list->items[i].role, NULL);
+}
+
+void network_reports_collect(struct network_reports *reports, const struct cache *cache,
+			     struct network_ips *ips, struct network_ips *announced)
 {
 	table_for_each (&reports->by_state, e) {
 		const struct network_report *report = e->value;
@@ -47,11 +62,9 @@ size_t network_reports_collect(struct network_reports *reports, const struct cac
 			report_free(table_del(&reports->by_state, e->key));
 			continue;
 		}
-		for (size_t i = 0; i < report->ips.n; i++)
-			network_ips_add(out, &report->ips.items[i].ip, report->ips.items[i].role,
-					NULL);
+		append(ips, &report->ips);
+		append(announced, &report->announced);
 	}
-	return table_count(&reports->by_state);
 }
 
 void network_reports_fini(struct network_reports *reports)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tracks the gateways and broadcast addresses that the speakers report. A ConfigurationState is
+ * Tracks what the speakers report about IPs (network.h). A ConfigurationState is
  * deleted with its speaker pod, but the network stays, so a node's last report applies until the
  * next one, or until the Node is deleted too. No I/O.
  */
@@ -22,9 +22,12 @@ struct network_reports {
  */
 bool network_reports_update(struct network_reports *reports, const char *key,
 			    const struct configuration_state *state);
-/* Drops the reports of deleted Nodes, appends the IPs of the others, and returns their number. */
-size_t network_reports_collect(struct network_reports *reports, const struct cache *cache,
-			       struct network_ips *out);
+/*
+ * Drops the reports of deleted Nodes. Of the others, appends the IPs with a role to `ips`, and the
+ * provisional VIPs that work to `announced`.
+ */
+void network_reports_collect(struct network_reports *reports, const struct cache *cache,
+			     struct network_ips *ips, struct network_ips *announced);
 void network_reports_fini(struct network_reports *reports);
 
 #endif

@@ -164,8 +164,7 @@ void assigner_sort(const struct service **services, size_t n)
 		services[i] = ranked[i].svc;
 }
 
-/* Returns when the Service began to lack an IP, or 0 if its conditions show no such lack. */
-static usec_t pending_since(const struct service *svc)
+usec_t assigner_pending_since(const struct service *svc)
 {
 	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const struct api_condition *history = service_find_condition(svc, ASSIGNER_HISTORY);
@@ -182,7 +181,7 @@ void assigner_recall_pending(struct assigner *as, const struct service *const *s
 	size_t n_pending = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		usec_t since = pending_since(services[i]);
+		usec_t since = assigner_pending_since(services[i]);
 
 		if (since && assigner_manages(as, services[i]))
 			ranked[n_pending++] = (struct ranked_service){services[i], .since = since};

@@ -14,7 +14,18 @@
 #include "operator/ipam/request.h"
 #include "operator/services/assigner_impl.h"
 
-#define OWN_CONDITIONS 3 /* Allocated, AllocationHistory and Shareable */
+/* The conditions that are True while the result has a message for them, and absent otherwise. */
+static const struct note {
+	const char *type, *reason;
+	size_t offset; /* of the message in struct assigner_result */
+} notes[] = {
+	{ASSIGNER_SHAREABLE, "SharingKeySet", offsetof(struct assigner_result, sharing)},
+	{SERVICE_CONDITION_PROVISIONAL, "NotAnnouncedYet",
+	 offsetof(struct assigner_result, provisional)},
+	{SERVICE_CONDITION_DECLINED, "AddressInUse", offsetof(struct assigner_result, declined)},
+};
+
+#define OWN_CONDITIONS (2 + ARRAY_SIZE(notes)) /* with Allocated and AllocationHistory */
 
 static bool ingress_differs(const struct service *svc, const struct assigner_result *r)
 {
@@ -59,13 +70,28 @@ static bool history_differs(const struct service *svc, const struct assigner_res
 			      (current && ingress_differs(svc, r)));
 }
 
-static bool sharing_differs(const struct service *svc, const struct assigner_result *r)
+static const char *note_message(const struct assigner_result *r, const struct note *note)
 {
-	const struct api_condition *current = service_find_condition(svc, ASSIGNER_SHAREABLE);
+	return *(const char *const *)(const void *)((const char *)r + note->offset);
+}
 
-	if (current && r->sharing)
-		return assigner_message_differs(current->message, r->sharing);
-	return current || r->sharing;
+static bool note_differs(const struct service *svc, const struct assigner_result *r,
+			 const struct note *note)
+{
+	const struct api_condition *current = service_find_condition(svc, note->type);
+	const char *message = note_message(r, note);
+
+	if (current && message)
+		return assigner_message_differs(current->message, message);
+	return current || message;
+}
+
+static bool is_note(const char *type)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(notes); i++)
+		if (strcmp(notes[i].type, type) == 0)
+			return true;
+	return false;
 }
 
 static bool condition_differs(const struct service *svc, const struct assigner_result *r)
@@ -76,8 +102,9 @@ static bool condition_differs(const struct service *svc, const struct assigner_r
 
 	if (r->keep_condition)
 		return false;
-	if (sharing_differs(svc, r))
-		return true;
+	for (size_t i = 0; i < ARRAY_SIZE(notes); i++)
+		if (note_differs(svc, r, &notes[i]))
+			return true;
 	if (!desired->wanted || !current)
 		return desired->wanted != (current != NULL);
 	return strcmp(current->status, desired->status ? "True" : "False") != 0 ||
@@ -90,18 +117,20 @@ bool assigner_conditions_differ(const struct service *svc, const struct assigner
 	return r->managed && (condition_differs(svc, r) || history_differs(svc, r));
 }
 
-static struct api_condition shareable_condition(const struct service *svc,
-						const struct assigner_result *r, usec_t wall)
+/* The condition's lastTransitionTime is when its message last changed. */
+static struct api_condition note_condition(const struct service *svc,
+					   const struct assigner_result *r, const struct note *note,
+					   usec_t wall)
 {
-	const struct api_condition *current = service_find_condition(svc, ASSIGNER_SHAREABLE);
+	const struct api_condition *current = service_find_condition(svc, note->type);
+	bool same = current && current->last_transition && !note_differs(svc, r, note);
 
 	return (struct api_condition){
-		.type = ASSIGNER_SHAREABLE,
+		.type = note->type,
 		.status = "True",
-		.reason = "SharingKeySet",
-		.message = r->sharing,
-		.last_transition =
-			current && current->last_transition ? current->last_transition : wall,
+		.reason = note->reason,
+		.message = note_message(r, note),
+		.last_transition = same ? current->last_transition : wall,
 	};
 }
 
@@ -121,8 +150,7 @@ static struct api_condition *desired_conditions(const struct service *svc,
 
 	*n = 0;
 	for (size_t i = 0; i < svc->n_conditions; i++) {
-		if (&svc->conditions[i] == current ||
-		    strcmp(svc->conditions[i].type, ASSIGNER_SHAREABLE) == 0 ||
+		if (&svc->conditions[i] == current || is_note(svc->conditions[i].type) ||
 		    (history && strcmp(svc->conditions[i].type, ASSIGNER_HISTORY) == 0))
 			continue;
 		list[(*n)++] = svc->conditions[i];
@@ -149,8 +177,9 @@ static struct api_condition *desired_conditions(const struct service *svc,
 			.last_transition = r->condition.since ? r->condition.since : changed,
 		};
 	}
-	if (r->sharing)
-		list[(*n)++] = shareable_condition(svc, r, wall);
+	for (size_t i = 0; i < ARRAY_SIZE(notes); i++)
+		if (note_message(r, &notes[i]))
+			list[(*n)++] = note_condition(svc, r, &notes[i], wall);
 	return list;
 }
 
@@ -195,8 +224,10 @@ uint64_t assigner_state_hash(const struct service *svc, const struct assigner_re
 	_cleanup_(buf_fini) struct buf state = {0};
 
 	alloc_ips_format(&r->ips, &state);
-	json_write(&state, "[%s, %s, %s, %s, %s]", svc->obj.meta.uid, r->pool,
-		   assigner_reason_text(r->condition.reason), r->condition.message, r->sharing);
+	json_write(&state, "[%s, %s, %s, %s]", svc->obj.meta.uid, r->pool,
+		   assigner_reason_text(r->condition.reason), r->condition.message);
+	for (size_t i = 0; i < ARRAY_SIZE(notes); i++)
+		json_write(&state, "[%s]", note_message(r, &notes[i]));
 	/*
 	 * The history grows with each IP that another controller writes, so it would make every
 	 * round of a conflict look like a new state. It counts only if nothing else is written.

@@ -24,6 +24,11 @@
 
 /* The queue key that triggers a retry of pending Services, after the keys queued before it. */
 #define PENDING_KEY ""
+/*
+ * How long a new leader waits for the list of the stored reports, if its predecessor left a Service
+ * without an IP. That Service would otherwise get the very gateway that the predecessor skipped.
+ */
+#define REPORTS_LIST_WAIT USEC_PER_SEC
 
 struct reconcile {
 	struct reconcile_spec spec;
@@ -38,7 +43,7 @@ struct reconcile {
 	json_object *extra_errors;  /* see reconcile_set_extra_errors(); may be NULL */
 	json_object *object_errors; /* see struct reconcile_metrics */
 	bool adopted, draining, config_dirty, network_dirty;
-	bool reports_listed; /* when the network was last applied */
+	usec_t reports_deadline; /* wall clock; see REPORTS_LIST_WAIT */
 	struct reconcile_metrics metrics;
 };
 
@@ -128,11 +133,20 @@ static bool is_foreign_removal(const struct reconcile *r, const char *key,
 	return false;
 }
 
+static const char *declined_ips(const struct service *svc)
+{
+	const struct api_condition *c =
+		svc ? service_find_condition(svc, SERVICE_CONDITION_DECLINED) : NULL;
+
+	return c ? c->message : "";
+}
+
 static void service_changed(struct reconcile *r, const char *key, const struct service *before,
 			    const struct service *after, usec_t wall)
 {
 	if (!r->adopted)
 		return;
+	r->network_dirty |= strcmp(declined_ips(before), declined_ips(after)) != 0;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
 		assigner_release(r->ctx.assigner, key);
 		writes_forget(r->writes, key);
@@ -202,7 +216,13 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall)
 {
+	const struct kube_store *services = cache_store(r->ctx.cache, API_SERVICE);
+	const struct service *svc;
+
 	r->ctx.wall_offset = wall - now;
+	for (size_t pos = 0; (svc = kube_store_next(services, &pos, NULL));)
+		if (assigner_pending_since(svc))
+			r->reports_deadline = wall + REPORTS_LIST_WAIT;
 	enqueue(r, PENDING_KEY);
 }
 
@@ -245,24 +265,28 @@ static void resync_all(struct reconcile *r, usec_t wall)
 	}
 }
 
-/* Passes the IPs of the nodes' network to the allocator. */
+/* Passes on the IPs of the nodes' network, and enqueues the Services that they may affect. */
 static void apply_network(struct reconcile *r)
 {
-	const struct cache *cache = r->ctx.cache;
-	struct network_ips ips = {0};
+	const struct kube_store *nodes = cache_store(r->ctx.cache, API_NODE);
+	const struct kube_store *services = cache_store(r->ctx.cache, API_SERVICE);
+	struct network_ips ips = {}, announced = {};
 	const struct service *svc;
 	const struct node *node;
+	const char *key;
 
 	r->network_dirty = false;
-	r->reports_listed = cache_is_listed(cache, API_CONFIGURATIONSTATE);
-	for (size_t pos = 0; (node = kube_store_next(cache_store(cache, API_NODE), &pos, NULL));)
+	for (size_t pos = 0; (node = kube_store_next(nodes, &pos, NULL));)
 		network_ips_add_node(&ips, node);
-	bool recall = network_reports_collect(&r->reports, cache, &ips) == 0 || !r->reports_listed;
-
-	for (size_t pos = 0;
-	     recall && (svc = kube_store_next(cache_store(cache, API_SERVICE), &pos, NULL));)
-		assigner_recall_network(svc, &ips);
+	for (size_t pos = 0; (svc = kube_store_next(services, &pos, NULL));)
+		network_ips_add_declined(&ips, svc);
+	network_reports_collect(&r->reports, r->ctx.cache, &ips, &announced);
 	assigner_set_network(r->ctx.assigner, &ips);
+	assigner_set_announced(r->ctx.assigner, &announced);
+	/* The first configuration enqueues all Services, in an order that matters. */
+	for (size_t pos = 0; r->loader.config && (svc = kube_store_next(services, &pos, &key));)
+		if (assigner_has_news(r->ctx.assigner, svc))
+			enqueue(r, key);
 }
 
 static void log_count(struct reconcile *r, const char *text, const char *field, size_t n)
@@ -314,15 +338,16 @@ static void apply_config(struct reconcile *r, usec_t wall)
 /* Applies pending network and configuration changes. Returns false until all inputs are loaded. */
 static bool prepare(struct reconcile *r, usec_t wall)
 {
-	if (!cache_is_synced(r->ctx.cache))
+	if (!cache_is_synced(r->ctx.cache) ||
+	    (!r->adopted && !cache_is_listed(r->ctx.cache, API_CONFIGURATIONSTATE) &&
+	     wall < r->reports_deadline))
 		return false;
 	if (!r->adopted) {
 		r->adopted = r->config_dirty = r->network_dirty = true;
 		log_count(r, "Service cache synced", "count",
 			  kube_store_count(cache_store(r->ctx.cache, API_SERVICE)));
 	}
-	if (r->network_dirty ||
-	    r->reports_listed != cache_is_listed(r->ctx.cache, API_CONFIGURATIONSTATE))
+	if (r->network_dirty)
 		apply_network(r);
 	if (r->config_dirty)
 		apply_config(r, wall);
@@ -375,8 +400,13 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		step->requeue_at = r->pace.due;
 		return;
 	}
-	if (r->draining || !prepare(r, wall))
+	if (r->draining)
 		return;
+	if (!prepare(r, wall)) {
+		if (wall < r->reports_deadline)
+			step->requeue_at = r->reports_deadline - r->ctx.wall_offset;
+		return;
+	}
 	if (strcmp(key, PENDING_KEY) != 0) {
 		reconcile_service(r, key, wall, step);
 		return;

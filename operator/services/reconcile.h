@@ -51,7 +51,7 @@ void reconcile_set_cache(struct reconcile *r, const struct cache *cache);
 /* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall);
-/* Signals that the cache has synced. */
+/* Signals that the cache has synced, or has listed the ConfigurationStates after that. */
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
 /* Sets other modules' items of status.errors in the ConfigurationState. Keeps a reference. */
 void reconcile_set_extra_errors(struct reconcile *r, struct json_object *errors);

@@ -5,7 +5,7 @@
  * so a crash cannot lose the IP; see add_removed_to_history() for the exception. Unlike an
  * annotation, the condition cannot be forged by a tenant.
  *
- * A Service that has an IP changes it only because the Service or a pool was edited. To guarantee
+ * An edit of the Service or of a pool is the only reason for a return to earlier IPs. To guarantee
  * this, the history forgets each preferred entry that is allowed but taken. The remaining entries
  * can become available only through another edit.
  *
@@ -207,10 +207,12 @@ static bool may_restore(const struct assigner_pass *p, size_t entry, const struc
 	const struct allocator *a = p->as->alloc;
 
 	for (const struct ip *ip = ips->ip; ip < ips->ip + ips->n; ip++) {
+		const struct network_ip *known = allocator_find_network_ip(a, ip);
+
 		if (!is_verified(p, entry) &&
 		    !allocator_may_choose(a, &p->requester, &p->constraints, ip))
 			return false;
-		if (allocator_cannot_work(a, ip) && p->request.n == 0 &&
+		if (known && network_role_cannot_work(known->role) && p->request.n == 0 &&
 		    !alloc_ips_contain(&p->status, ip))
 			return false;
 	}

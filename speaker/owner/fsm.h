@@ -50,9 +50,9 @@ enum vip_guard {
 	GUARD_PEER_PROXYING = 1 << 12,    /* A peer is a proxy. */
 	GUARD_VERIFIED = 1 << 13,         /* No other host uses the VIP, or a node has owned it. */
 	GUARD_IN_USE = 1 << 14,           /* The conflict probe found a host outside the cluster. */
-	GUARD_YIELDS = 1 << 15,           /* conflictPolicy is Yield. */
-	GUARD_OWNER_DOWN = 1 << 16,       /* This node considers the last owner down. */
-	GUARD_NEW = 1 << 17,              /* See vip_input.is_new; no node has served the VIP. */
+	GUARD_YIELDS = 1 << 15,     /* conflictPolicy is Yield, or a new VIP awaits its probe. */
+	GUARD_OWNER_DOWN = 1 << 16, /* This node considers the last owner down. */
+	GUARD_NEW = 1 << 17,        /* See vip_input.is_new; no node has served the VIP. */
 };
 
 struct vip_row {

@@ -317,11 +317,12 @@ struct vip_guards vip_guards_of(const struct owner_update *u, enum vip_situation
 	const struct vip *v = u->v;
 	bool in_use = v->usage == USAGE_TAKEN ||
 		      (v->usage == USAGE_AMBIGUOUS && u->in->yield_on_conflict);
+	bool yields = u->in->yield_on_conflict || (yields_as_new(u) && v->usage == USAGE_UNKNOWN);
 
 	guards.bits |= guard_if(str_eq(u->choice.node, u->in->self), GUARD_CHOSEN) |
 		       guard_if(!u->in->stale, GUARD_CURRENT) |
 		       guard_if(v->reach == REACH_SILENT, GUARD_OWNER_OFF_NETWORK) |
-		       guard_if(u->in->yield_on_conflict, GUARD_YIELDS) |
+		       guard_if(yields, GUARD_YIELDS) |
 		       guard_if(v->usage == USAGE_FREE, GUARD_VERIFIED) |
 		       guard_if(in_use, GUARD_IN_USE) | guard_if(yields_as_new(u), GUARD_NEW);
 	return guards;

@@ -93,8 +93,8 @@ struct vip_input {
 	/* Do not reply before the conflict probe has found the VIP unused. */
 	bool yield_on_conflict;
 	/*
-	 * The VIP was just allocated. Until a node has served it, the chosen node probes it while
-	 * waiting for first_announcement, and yields if it has found another host by then.
+	 * The VIP is provisional. Until a node has served it, the chosen node probes it, beginning
+	 * in the wait for first_announcement, and yields if it finds another host.
 	 */
 	bool is_new;
 	/* If the owner is restarting, this node is the best choice to reply on its behalf. */

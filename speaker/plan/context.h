@@ -54,6 +54,7 @@ struct plan_context {
 	const struct return_paths *return_paths;
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table decisions;      /* Service key -> struct applied_decision */
+	struct table provisional;    /* Service key -> see provisional.h */
 	struct vip_faults vip_faults;
 	struct label_keys label_keys;
 	struct node_detail detail;

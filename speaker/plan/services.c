@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 #include "speaker/plan/changes.h"
+#include "speaker/plan/provisional.h"
 #include "speaker/plan/services_impl.h"
 #include "speaker/plan/serving.h"
 #include "speaker/plan/vips.h"
@@ -148,9 +148,6 @@ static void vips_sync(struct services *s, const char *key, const struct service 
  * Delays the first layer 2 announcement if the Service has a new VIP or its first endpoint. The
  * wait is fixed, because no proxy reports when it has the rule for a VIP. A VIP that returns is not
  * new, or another controller that keeps removing it would keep it silent.
- *
- * The conflict probe runs during this wait, so a VIP that has had no traffic also waits when it
- * gets its first candidate, as from an L2Advertisement that is created later.
  */
 static void first_announcement_update(struct services *s, const char *key,
 				      const struct announce_decision *d, usec_t now)
@@ -162,30 +159,14 @@ static void first_announcement_update(struct services *s, const char *key,
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		const struct ip *ip = &d->ips[i];
-		size_t family = ip_family_index(ip->family);
-		bool has_candidates = i < d->l2.n_ips && d->l2.ips[i].n_candidates > 0;
-		bool unused = ip_eq(&state->new_vips[family], ip) &&
-			      !(old && announces(&old->d, ANNOUNCE_BGP, ip));
+		struct ip *last = &state->last_vips[ip_family_index(ip->family)];
 
-		was_announceable &= ip_eq(&state->last_vips[family], ip) ||
-				    (old && decision_find_ip(&old->d, ip, &at));
-		if (unused && has_candidates && !state->has_candidates[family])
-			was_announceable = false;
-		state->last_vips[family] = *ip;
-		state->has_candidates[family] = has_candidates;
+		was_announceable &= ip_eq(last, ip) || (old && decision_find_ip(&old->d, ip, &at));
+		*last = *ip;
 	}
 	state->has_endpoints = d->counts->n_serving > 0;
 	if (lifecycle_has_planned(&s->ctx->lifecycle) && state->has_endpoints && !was_announceable)
 		state->first_announcement = now + RULES_WAIT;
-}
-
-static bool requests_ip(const struct service *svc)
-{
-	const struct labels *annotations = &svc->obj.meta.annotations;
-	const char *ips = labels_get(annotations, ANNOTATION_IPS)
-				  ?: labels_get(annotations, DEPRECATED_PREFIX "/loadBalancerIPs");
-
-	return *svc->load_balancer_ip || (ips && *ips);
 }
 
 /* Adds what the Service `key` knows about the VIP's first announcement to `request`. */
@@ -194,8 +175,7 @@ static void request_add(struct services *s, const char *key, const struct servic
 {
 	struct service_state *state = state_of(s, key);
 
-	request->is_new &= ip_eq(&state->new_vips[ip_family_index(l2->ip.family)], &l2->ip) &&
-			   !requests_ip(svc);
+	request->is_provisional &= service_is_provisional(svc, &l2->ip);
 	if (l2->n_candidates > 0)
 		request->first_announcement =
 			MIN(request->first_announcement, state->first_announcement);
@@ -243,7 +223,7 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 {
 	struct strs sharers = vips_services(s->ctx->vips, &v.l2->ip);
 	struct vip_request request = {follow, statuses_l2_nodes(s->ctx->statuses, key, v.arena),
-				      USEC_NEVER, .is_new = true};
+				      USEC_NEVER, .is_provisional = true};
 	struct announce_l2_ip shared = *v.l2;
 
 	if (strcmp(sharers.items[0], key) != 0) {
@@ -289,9 +269,6 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 				  (old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]));
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
-		if (vips_find(s->ctx->vips, &d->ips[i])->served)
-			state_of(s, key)->new_vips[ip_family_index(d->ips[i].family)] =
-				(struct ip){0};
 		vips_describe(s->ctx->vips, &ips[i]);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		vips_filter_shares(s->ctx->vips, &v, now);
@@ -321,6 +298,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		table_del(&s->states, key);
 		serving_remove(s->ctx->serving, key);
 		apply_deletion(s, key);
+		provisional_update(s->ctx, key, NULL, &d);
 		return;
 	}
 	bool serving = serving_update(s->ctx->serving, key, &in, &d, now);
@@ -337,25 +315,8 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	services_report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
 	services_report_announced(s, key, applied, ANNOUNCE_BGP, now);
 	services_report_pending(s, key, applied, now);
+	provisional_update(s->ctx, key, in.svc, &d);
 	unannounced_update(&state_of(s, key)->unannounced, &report, now);
-}
-
-/* Notes the VIPs that the update assigns. A VIP that returns to the status is not new. */
-static void new_vips_update(struct services *s, const char *key, const struct service *before,
-			    const struct service *after)
-{
-	for (size_t i = 0; i < after->ingress.n; i++) {
-		const char *text = after->ingress.items[i];
-		struct ip ip;
-
-		if ((before && strs_contains(&before->ingress, text)) || !ip_parse(text, &ip))
-			continue;
-		struct service_state *state = state_of(s, key);
-		size_t family = ip_family_index(ip.family);
-
-		if (!ip_eq(&state->last_vips[family], &ip))
-			state->new_vips[family] = ip;
-	}
 }
 
 void services_updated(struct services *s, const char *key, const struct service *before,
@@ -363,8 +324,6 @@ void services_updated(struct services *s, const char *key, const struct service 
 {
 	const struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (before || lifecycle_has_planned(&s->ctx->lifecycle))
-		new_vips_update(s, key, before, after);
 	for (size_t i = 0; before && applied && i < applied->d.l2.n_ips; i++) {
 		const char *primary = vips_services(s->ctx->vips, &applied->d.ips[i]).items[0];
 
@@ -416,6 +375,7 @@ struct services *services_free(struct services *s)
 	table_for_each (&s->ctx->decisions, e)
 		applied_decision_free(e->value);
 	table_fini(&s->ctx->decisions);
+	table_fini(&s->ctx->provisional);
 	free(s);
 	return NULL;
 }

@@ -19,9 +19,6 @@ struct service_state {
 	bool has_endpoints;        /* as of the last reconciliation */
 	usec_t first_announcement; /* See struct vip_input. */
 	struct ip last_vips[2];    /* by IP family; kept while the status lacks the VIP */
-	/* By IP family, the VIP that this speaker saw the Service receive, until it is served. */
-	struct ip new_vips[2];
-	bool has_candidates[2]; /* by IP family, for layer 2, as of the last reconciliation */
 	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
 	size_t n_reported[2];
 	struct unannounced unannounced;

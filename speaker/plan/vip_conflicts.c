@@ -31,7 +31,7 @@ void vips_conflict_report(struct vips *vips, struct vip_entry *e, const struct l
 			   "therefore not announced (%s)",
 			   mac, link, node, ip,
 			   e->always_yields ? "conflictPolicy: Yield"
-					    : "a new IP yields by default");
+					    : "the operator assigns another IP if it can");
 	else
 		buf_printf(&text,
 			   "another host, %s on interface %s of node \"%s\", claims the address %s",

@@ -435,7 +435,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.reelect = c->e->reelect,
 		.stale = ctx->labels_missing || health_is_outdated(ctx->health),
 		.yield_on_conflict = l2->yield_on_conflict,
-		.is_new = request->is_new && new_vips_yield(c->v),
+		.is_new = request->is_provisional && new_vips_yield(c->v),
 		.is_proxy = is_proxy(c),
 		.cold_start = !lifecycle_has_planned(&ctx->lifecycle) ||
 			      c->now - ctx->ready_since < START_WAIT,
@@ -453,7 +453,8 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		in.preferred_wait = FORWARDING_WAIT;
 	for (size_t i = 0; i < l2->n_candidates; i++)
 		ranked[i] = (struct candidate){l2->candidates[i].node, l2->candidates[i].score};
-	for (size_t i = 0; i < request->reported.n; i++) {
+	/* For a provisional VIP, a ServiceL2Status may only be about the Service's other VIP. */
+	for (size_t i = 0; !in.is_new && i < request->reported.n; i++) {
 		const char *node = request->reported.items[i];
 		bool own = strcmp(node, in.self) == 0;
 
@@ -682,6 +683,11 @@ const struct vip *vips_find(const struct vips *vips, const struct ip *ip)
 	const struct vip_entry *e = entry_find(vips, ip);
 
 	return e ? &e->vip : NULL;
+}
+
+bool vips_always_yields(const struct vips *vips, const struct ip *ip)
+{
+	return entry_find(vips, ip)->always_yields;
 }
 
 unsigned vips_conflict_count(const struct vips *vips, const struct ip *ip)

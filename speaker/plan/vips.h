@@ -29,8 +29,7 @@ struct vip_request {
 	const char *follow;        /* the owner of the Service's first VIP, or NULL */
 	struct strs reported;      /* the nodes that have a ServiceL2Status for the Service */
 	usec_t first_announcement; /* See struct vip_input. */
-	/* This speaker saw every Service receive the VIP, and none of them requests an IP. */
-	bool is_new;
+	bool is_provisional;       /* for every Service */
 };
 
 /*
@@ -68,6 +67,8 @@ void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t
 
 /* Returns the VIP's state machine (borrowed), or NULL if the VIP is unknown. */
 const struct vip *vips_find(const struct vips *vips, const struct ip *ip);
+/* Reports whether a known VIP has conflictPolicy: Yield. */
+bool vips_always_yields(const struct vips *vips, const struct ip *ip);
 /* Returns how many address conflicts this node has found for a known VIP. */
 unsigned vips_conflict_count(const struct vips *vips, const struct ip *ip);
 /* Iterates over the state machines of all VIPs. Returns NULL at the end. Set *pos to 0 first. */

@@ -43,7 +43,6 @@ static void build_config(struct cluster *cl)
 
 void cluster_collect_network(const struct cluster *cl, struct network_ips *out)
 {
-	bool reported = false;
 	struct err err;
 
 	for (size_t i = 0; i < cl->n_nodes; i++)
@@ -54,12 +53,11 @@ void cluster_collect_network(const struct cluster *cl, struct network_ips *out)
 
 		if (!state)
 			continue; /* The operator's cache drops it too. */
-		reported |= network_is_reported(state);
 		network_ips_add_report(out, state);
 		api_object_free(&state->obj);
 	}
-	for (size_t i = 0; !reported && i < cl->lists.n[API_SERVICE]; i++)
-		assigner_recall_network(cl->lists.items[API_SERVICE][i], out);
+	for (size_t i = 0; i < cl->lists.n[API_SERVICE]; i++)
+		network_ips_add_declined(out, cl->lists.items[API_SERVICE][i]);
 }
 
 const struct network_ip *cluster_unusable_vip(const struct cluster *cl, const char *vip)
@@ -68,7 +66,7 @@ const struct network_ip *cluster_unusable_vip(const struct cluster *cl, const ch
 	const struct network_ip *e =
 		ip_parse(vip, &ip) ? network_ips_find(&cl->network, &ip) : NULL;
 
-	return e && e->role != NETWORK_NODE ? e : NULL;
+	return e && network_role_cannot_work(e->role) ? e : NULL;
 }
 
 /* ---- speakers ---- */

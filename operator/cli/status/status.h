@@ -6,7 +6,7 @@
  *   {complete, findings: see checks/checks.h,
  *    speakers: {ready, total}, leader, version,
  *    controlPlane: {vips: [{ip, owners}], members: [{name, address, state, apiServer}]},
- *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
+ *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6, declined}],
  *    nodes: [{name, ready, speaker, health: {state, since, cause, failed, checks}}],
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
  *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],

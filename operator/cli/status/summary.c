@@ -48,6 +48,21 @@ static const char *version_of(const struct cluster *cl)
 	return render_annotation(daemonset, RENDER_VERSION);
 }
 
+static void add_declined(const struct cluster *cl, json_object *pool)
+{
+	char ip[IP_STR_MAX];
+
+	for (size_t i = 0; i < cl->network.n; i++) {
+		const struct network_ip *e = &cl->network.items[i];
+		const struct config_pool *of =
+			e->role == NETWORK_HOST ? config_pool_of(cl->config, &e->ip) : NULL;
+
+		if (of && json_is(pool, "name", of->name))
+			json_append(json_child(pool, "declined", "[]"), "%s",
+				    ip_format(&e->ip, ip));
+	}
+}
+
 static json_object *pools_json(const struct cluster *cl)
 {
 	static const struct {
@@ -66,6 +81,7 @@ static json_object *pools_json(const struct cluster *cl)
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
 			json_set(o, "{%s:%jd}", counts[k].key,
 				 json_int_at(pool, "status", counts[k].field));
+		add_declined(cl, o);
 	}
 	return list;
 }

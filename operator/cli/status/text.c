@@ -14,6 +14,7 @@
 
 #define SERVICES_MAX 20 /* with more Services, only totals are shown unless --all is set */
 #define POOLS_MAX    5
+#define DECLINED_MAX 2
 #define PEERS_MAX    3
 #define MAX_NAMES    5
 #define PROBLEMS_MAX 20
@@ -151,6 +152,19 @@ static void add_free(size_t n, const char *family, struct buf *out)
 		buf_printf(out, "%zu %s", n, family);
 }
 
+static void add_declined(json_object *ips, const struct status_style *style, struct buf *out)
+{
+	size_t n = json_length(ips), n_shown = style->all ? n : MIN(n, DECLINED_MAX);
+
+	for (size_t i = 0; i < n_shown; i++)
+		buf_printf(out, "%s%s", i ? ", " : "          skips ",
+			   json_object_get_string(json_item(ips, i)));
+	if (n_shown < n)
+		buf_printf(out, " and %zu more", n - n_shown);
+	if (n > 0)
+		buf_add_str(out, ": in use by another host\n");
+}
+
 /* Lists the pools with the fewest free IPs first. */
 static void add_pools(json_object *list, const struct status_style *style, struct buf *out)
 {
@@ -165,6 +179,7 @@ static void add_pools(json_object *list, const struct status_style *style, struc
 		buf_add_str(out, " and ");
 		add_free(number(pool, "freeIPv6"), "IPv6", out);
 		buf_add_str(out, " addresses free\n");
+		add_declined(kube_json_get(pool, "declined"), style, out);
 	}
 	if (n_shown < n)
 		buf_printf(out, "          and %zu pools with more free addresses (--all)\n",

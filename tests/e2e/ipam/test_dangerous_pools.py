@@ -72,8 +72,9 @@ def test_unusable_ips_are_not_allocated(lab):
         assert f"{gateway} is a default gateway, {broadcast} is a broadcast address, {node_ip} is a node IP" in message
         assert predicted["addresses"] == [] and message.endswith(predicted["reason"])
         replace_speaker(cluster, node)
-        lab.hand_over()
-        assert lab.stays_pending("second", 3)
+        with lab.hand_over() as old:
+            lab.wait_other_holder(old, 30)
+            assert lab.stays_pending("second", 3) and not lab.events("second", "IPAllocated")
 
         lab.service("asked", loadBalancerIP=str(broadcast), selector={"app": "web"})
         assert lab.wait_addresses("asked") == [str(broadcast)]

@@ -26,8 +26,8 @@ def first_addresses(lab):
 
 
 def create_service(lab, policy, **service):
-    """Creates a Service, which gets the pool's first IPs, and returns them."""
-    lab.pool()
+    """Creates a Service and returns its IPs. Only conflictPolicy Yield leaves it a choice other than first_addresses()."""
+    lab.pool(addresses=None if policy == "Yield" else [f"{ip}-{ip}" for ip in first_addresses(lab)])
     lab.l2(**({"conflictPolicy": policy} if policy else {}))
     lab.backend("web", replicas=1)
     lab.service("web", **service)

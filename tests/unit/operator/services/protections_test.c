@@ -55,7 +55,7 @@ static const struct protection {
 	/* Another Service, if other_spec is set. */
 	const char *other_ns, *other_annotations, *other_spec, *other_status;
 	const char *annotations, *spec; /* of d/web */
-	enum network_role role;         /* of the protected IP; NETWORK_NODE stands for none */
+	enum network_role role;         /* of the protected IP; NETWORK_HOST stands for none */
 	bool control_plane, only_ipv4, other_is_pending;
 	bool two_pools; /* The other IP of d/web is in the unrestricted pool "open". */
 } protections[] = {
@@ -211,7 +211,7 @@ static void protect(struct assigner *as, const struct protection *p, const struc
 				 p->other_status),
 		     !p->other_is_pending);
 	}
-	if (p->role != NETWORK_NODE) {
+	if (p->role != NETWORK_HOST) {
 		struct network_ips network = {0};
 		struct ip ip;
 

@@ -156,6 +156,8 @@ static void record_patch(struct lab *lab, const char *key, struct json_object *p
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		struct json_object *c = json_object_array_get_idx(list, i);
 
+		if (json_is(c, "type", SERVICE_CONDITION_PROVISIONAL))
+			continue; /* See provisional_test.c. */
 		buf_add_str(&lab->messages, kube_json_str(c, "message"));
 		if (strcmp(kube_json_str(c, "type"), ASSIGNER_SHAREABLE) != 0)
 			buf_printf(&lab->patches, " %s", kube_json_str(c, "reason"));
@@ -317,6 +319,18 @@ static const struct reason_case {
 	{"web: 192.0.2.1 Allocated; ",
 	 "deprecatedAnnotation; IPAllocated; ",
 	 {V4, SERVICE("web", ANNOTATED("metallb.universe.tf/address-pool", "pool"), LB, "")}},
+	/* A speaker that starts late reports its subnet and its route for the VIP at once. */
+	{"web: 192.0.2.2 Allocated; ",
+	 "IPDeclined; IPAllocated; ",
+	 {POOL("'192.0.2.2-192.0.2.3'"),
+	  {API_SERVICE,
+	   "{'metadata':{'namespace':'d','name':'web'},'spec':{" LB "},'status':{'loadBalancer':{"
+	   "'ingress':[{'ip':'192.0.2.3'}]},'conditions':[{'type':'metallb.io/Allocated',"
+	   "'status':'True','message':'192.0.2.3 from pool pool','lastTransitionTime':"
+	   "'1970-01-02T00:00:00Z'},{'type':'metallb.io/Provisional','message':'192.0.2.3'}]}}"},
+	  {API_CONFIGURATIONSTATE,
+	   "{'metadata':{'namespace':'" NS "','name':'speaker-n'},'status':{'health':{"
+	   "'subnets':['192.0.2.0/30'],'announcedVIPs':['192.0.2.3']}}}"}}},
 	{"", "", {V4, SERVICE("web", "", LB ",'loadBalancerClass':'x/y'", "")}},
 	{"web: none; ", "", {V4, SERVICE("web", "", "'type':'ClusterIP'", IP("192.0.2.1"))}},
 };
@@ -901,35 +915,28 @@ static void test_report_outlasts_its_speaker_but_not_its_node(void **ctx)
 	lab_free(lab);
 }
 
-static void put_pending(struct lab *lab, const char *reason, const char *message)
+/* The list of the reports is slow, or never arrives. */
+static void test_new_leader_does_not_allocate_the_skipped_ips(void **)
 {
-	_cleanup_free_ char *text = xasprintf(
-		"{'metadata':{'namespace':'d','name':'a'},'spec':{" LB "},'status':{'conditions':[{"
-		"'type':'metallb.io/Allocated','status':'False','reason':'%s','message':'%s'}]}}",
-		reason, message);
+	for (int listed = 0; listed <= 1; listed++) {
+		struct lab *lab = network_lab_new();
 
-	put(lab, API_SERVICE, text);
-}
-
-static void test_new_leader_recalls_the_skipped_ips(void **ctx)
-{
-	struct lab *lab = network_lab_new();
-
-	(void)ctx;
-	put_pending(lab, "PoolExhausted", SKIPPED);
-	run(lab, 100 * MS);
-	assert_null(strstr(buf_str(&lab->patches), "192"));
-	put_report(lab, ",'subnets':['192.0.2.0/24'],'defaultGateways':['192.0.2.1']");
-	cache_set_listed(lab->cache, API_CONFIGURATIONSTATE);
-	run(lab, 60 * S);
-	assert_non_null(strstr(buf_str(&lab->patches), "a: 192.0.2.3 Allocated; "));
-	lab_free(lab);
-
-	lab = network_lab_new();
-	put_pending(lab, "NoMatchingPool", "pool " SKIPPED " is invalid or does not exist");
-	run(lab, 100 * MS);
-	expect(&lab->patches, "a: 192.0.2.1 Allocated; ");
-	lab_free(lab);
+		put(lab, API_SERVICE,
+		    "{'metadata':{'namespace':'d','name':'a'},'spec':{" LB "},'status':{"
+		    "'conditions':[{'type':'metallb.io/Allocated','status':'False','reason':"
+		    "'PoolExhausted','lastTransitionTime':'1970-01-01T01:00:00Z'}]}}");
+		on_synced(lab);
+		run(lab, 900 * MS);
+		expect(&lab->patches, "");
+		if (listed) {
+			put_report(lab, ",'defaultGateways':['192.0.2.1']");
+			cache_set_listed(lab->cache, API_CONFIGURATIONSTATE);
+		}
+		run(lab, listed ? 10 * MS : 200 * MS);
+		expect(&lab->patches,
+		       listed ? "a: 192.0.2.3 Allocated; " : "a: 192.0.2.1 Allocated; ");
+		lab_free(lab);
+	}
 }
 
 int main(void)
@@ -955,7 +962,7 @@ int main(void)
 		cmocka_unit_test(test_control_plane_vip_is_reserved),
 		cmocka_unit_test(test_allocation_does_not_wait_for_reports),
 		cmocka_unit_test(test_report_outlasts_its_speaker_but_not_its_node),
-		cmocka_unit_test(test_new_leader_recalls_the_skipped_ips),
+		cmocka_unit_test(test_new_leader_does_not_allocate_the_skipped_ips),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

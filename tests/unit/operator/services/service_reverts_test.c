@@ -214,13 +214,16 @@ static void test_a_conflict_is_damped(void **state)
 		fight(&f, reverts[i]);
 		/*
 		 * 76 writes until the first backoff, and then one each after 1, 2, 4, 8 and 16 s.
+		 * If the Provisional condition is removed, the first write is one of its own kind.
 		 */
-		if (f.writes != 81)
+		unsigned first = !strstr(json_object_to_json_string(f.service), "NotAnnouncedYet");
+
+		if (f.writes != 81 + first)
 			fail_msg("%s: %u writes", reverts[i], f.writes);
 		/* The write is repeated when the backoff ends. */
 		for (int k = 0; k < 100; k++)
 			tick(&f);
-		assert_int_equal(f.writes, 82);
+		assert_int_equal(f.writes, 82 + first);
 		assert_string_equal(ip_of_service(&f), "192.0.2.1");
 		fixture_fini(&f);
 	}

@@ -81,6 +81,8 @@ static void test_result(void **state)
 		FIELD_IGNORED(T, keep_condition, "only suppresses writes"),
 		FIELD_TO(T, sharing, SHARING "0"),
 		FIELD_TO(T, sharing, NULL),
+		FIELD_TO(T, provisional, "192.0.2.1"),
+		FIELD_TO(T, declined, "192.0.2.2"),
 		FIELD(T, condition.wanted),
 		FIELD(T, condition.status),
 		FIELD_TO(T, condition.reason, ASSIGNER_INVALID_REQUEST),

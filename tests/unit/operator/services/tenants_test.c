@@ -447,7 +447,8 @@ static void test_conditions_are_readable(void **state)
 	edit(OWNER, "{'spec':{'ports':[{'port':443},{'port':80},{'port':5001,'protocol':'UDP'},"
 		    "{'port':5000,'protocol':'UDP'},{'port':5002,'protocol':'UDP'}]}}");
 	step(OWNER, LOCAL);
-	assert_int_equal(json_length(json_at(cluster.services[OWNER], "status", "conditions")), 1);
+	assert_int_equal(json_length(json_at(cluster.services[OWNER], "status", "conditions")), 2);
+	assert_string_equal(message_of(OWNER, "metallb.io/Provisional"), "192.0.2.1");
 	assert_string_equal(message_of(OWNER, "metallb.io/Allocated"), "192.0.2.1 from pool main");
 	step(OWNER, SHARE);
 	assert_string_equal(message_of(OWNER, "metallb.io/Shareable"),

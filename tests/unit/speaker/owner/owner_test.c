@@ -1403,17 +1403,30 @@ static void probe_finish(struct lab *lab, size_t i, enum vip_probe_result result
 	lab->nodes[i].dirty = true;
 }
 
+/* As in a speaker that has just started, or that has many VIPs to probe. */
+static void test_new_vip_waits_for_a_late_probe(void **)
+{
+	for (int in_use = 0; in_use <= 1; in_use++) {
+		struct lab *lab = lab_with_new_vip();
+
+		assert_string_equal(run(lab, 2 * RULES_WAIT), "V--");
+		probe_finish(lab, A, in_use ? VIP_PROBE_IN_USE : VIP_PROBE_AMBIGUOUS);
+		run(lab, STEP);
+		assert_int_equal(lab->nodes[A].vip.state, in_use ? VIP_CONFLICT : VIP_OWNER);
+		lab_free(lab);
+	}
+}
+
 static void test_new_vip_is_not_delayed_by_its_probe(void **state)
 {
 	static const enum vip_probe_result results[] = {VIP_PROBE_NOT_SENT, VIP_PROBE_NO_REPLY,
 							VIP_PROBE_REPLY, VIP_PROBE_AMBIGUOUS};
 
 	(void)state;
-	for (size_t i = 0; i <= ARRAY_SIZE(results); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
 		struct lab *lab = lab_with_new_vip();
 
-		if (i < ARRAY_SIZE(results))
-			probe_finish(lab, A, results[i]);
+		probe_finish(lab, A, results[i]);
 		assert_string_equal(run(lab, RULES_WAIT - STEP), "---");
 		assert_string_equal(run(lab, STEP), "O--");
 		assert_int_equal(lab->nodes[A].probes, 1);
@@ -1713,6 +1726,7 @@ int main(void)
 		cmocka_unit_test(test_every_row_is_reachable_and_every_situation_is_covered),
 		cmocka_unit_test(test_elect),
 		cmocka_unit_test(test_new_vip_is_not_delayed_by_its_probe),
+		cmocka_unit_test(test_new_vip_waits_for_a_late_probe),
 		cmocka_unit_test(test_successor_keeps_yielding_a_new_vip),
 		cmocka_unit_test(test_served_vip_is_no_longer_new),
 		cmocka_unit_test(test_hash_election_ends_the_yielding_of_a_new_vip),

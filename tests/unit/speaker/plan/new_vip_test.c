@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The default of conflictPolicy: a new VIP yields to a host that uses it, but not to a proxy ARP
- * router or a node.
+ * The default of conflictPolicy: a provisional VIP yields to a host that uses it, but not to a
+ * proxy ARP router or a node.
  */
 #include "metallb/config_state.h"
 #include "speaker/net/timers.h"
@@ -74,24 +74,24 @@ static bool has_event(struct lab *lab, const char *text)
 	return strstr(buf_str(&lab->events), text) != NULL;
 }
 
-/* `annotations` and `spec` are JSON members. `spec` starts with a comma unless it is empty. */
-static void service_put(struct lab *lab, const char *name, const char *annotations,
-			const char *spec, bool assigned)
+static void service_put(struct lab *lab, const char *name, bool provisional)
 {
 	_cleanup_free_ char *json = xasprintf(
-		"{'metadata':{'namespace':'d','name':'%s','annotations':{%s}},'spec':{'type':"
-		"'LoadBalancer','clusterIPs':['" CLUSTER_IP "']%s},'status':{'loadBalancer':{"
-		"'ingress':[%s]}}}",
-		name, annotations, spec, assigned ? "{'ip':'192.0.2.100'}" : "");
+		"{'metadata':{'namespace':'d','name':'%s'},'spec':{'type':'LoadBalancer',"
+		"'clusterIPs':['" CLUSTER_IP "']},'status':{'loadBalancer':{'ingress':[{'ip':"
+		"'192.0.2.100'}]},'conditions':[{'type':'metallb.io/"
+		"Provisional','message':'%s'}]}}",
+		name, provisional ? "192.0.2.100" : "2001:db8::1");
 
 	put(lab, API_SERVICE, json);
 }
 
-static void service_create(struct lab *lab, const char *name, const char *annotations,
-			   const char *spec)
+/* Reports whether the speaker lists the VIP in this member of its report. */
+static bool reports(struct lab *lab, const char *member)
 {
-	service_put(lab, name, annotations, spec, false);
-	service_put(lab, name, annotations, spec, true);
+	_cleanup_(json_putp) json_object *report = plan_health_report(lab->plan, false);
+
+	return json_length(kube_json_get(report, member)) > 0;
 }
 
 static void endpoint_put(struct lab *lab, const char *name)
@@ -144,7 +144,7 @@ static struct lab *lab_yielding(void)
 {
 	struct lab *lab = lab_running();
 
-	service_create(lab, "a", "", "");
+	service_put(lab, "a", true);
 	run_with(lab, &host, 30 * S);
 	assert_false(is_announced(lab));
 	return lab;
@@ -181,7 +181,7 @@ static void test_proxies_and_nodes_delay_nothing(void **ctx)
 		put(lab, API_NODE,
 		    "{'metadata':{'name':'node2','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}},"
 		    "'status':{'addresses':[{'type':'InternalIP','address':'10.9.0.2'}]}}");
-		service_create(lab, "a", "", "");
+		service_put(lab, "a", true);
 		expect_on_time(lab, &cases[i]);
 		lab_finish(lab);
 	}
@@ -198,7 +198,7 @@ static void test_ambiguous_host(void **ctx)
 
 		if (yields)
 			advertisement_put(lab, "l2", "Yield");
-		service_create(lab, "a", "", "");
+		service_put(lab, "a", true);
 		run_with(lab, &many, 4 * S);
 		assert_int_equal(is_announced(lab), !yields);
 		assert_true(
@@ -216,7 +216,7 @@ static void test_yields_until_the_host_releases_the_ip(void **ctx)
 		struct lab *lab = lab_running();
 		const struct vip_faults *faults = &plan_context(lab->plan)->vip_faults;
 
-		service_create(lab, "a", "", "");
+		service_put(lab, "a", true);
 		run_with(lab, &hosts[i], RULES_WAIT);
 		assert_true(has_event(lab, "AnnouncementSuppressed d/a: 02:00:00:00:01:0"));
 		assert_true(has_event(lab, VIP_FIX_ADDRESS_IN_USE));
@@ -235,7 +235,7 @@ static void test_yields_if_the_first_pod_starts_later(void **ctx)
 	struct lab *lab = lab_running();
 
 	(void)ctx;
-	service_create(lab, "b", "", "");
+	service_put(lab, "b", true);
 	run_with(lab, &host, 100 * S);
 	endpoint_put(lab, "b");
 	run_with(lab, &host, 10 * S);
@@ -253,7 +253,7 @@ static struct lab *lab_without_layer2(bool bgp)
 	if (!bgp)
 		cache_remove(lab->cache, API_BGPADVERTISEMENT, NS "/bgp");
 	run_with(lab, &nobody, S);
-	service_create(lab, "a", "", "");
+	service_put(lab, "a", true);
 	run_with(lab, &nobody, 100 * S);
 	assert_false(is_announced(lab));
 	return lab;
@@ -276,7 +276,7 @@ static void test_yields_if_the_advertisement_is_created_later(void **ctx)
 	lab_finish(lab);
 }
 
-/* The VIP may have traffic, either from BGP or from an earlier L2Advertisement. */
+/* The operator has confirmed the VIP, because of BGP or of an earlier L2Advertisement. */
 static void test_advertisement_does_not_delay_a_used_ip(void **ctx)
 {
 	(void)ctx;
@@ -291,6 +291,7 @@ static void test_advertisement_does_not_delay_a_used_ip(void **ctx)
 			run_with(lab, &nobody, 10 * S);
 			assert_false(is_announced(lab));
 		}
+		service_put(lab, "a", false);
 		layer2_add(lab);
 		run_with(lab, &host, RULES_WAIT / 2);
 		assert_true(is_announced(lab));
@@ -298,24 +299,33 @@ static void test_advertisement_does_not_delay_a_used_ip(void **ctx)
 	}
 }
 
-static void test_requested_ip_does_not_yield(void **ctx)
+static void test_other_ip_does_not_yield(void **)
 {
-	static const char *const requests[][2] = {
-		{"'metallb.io/loadBalancerIPs':'192.0.2.100'", ""},
-		{"'metallb.universe.tf/loadBalancerIPs':'192.0.2.100'", ""},
-		{"", ",'loadBalancerIP':'192.0.2.100'"},
-	};
+	struct lab *lab = lab_running();
 
-	(void)ctx;
-	for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
-		struct lab *lab = lab_running();
+	service_put(lab, "a", false);
+	expect_on_time(lab, &host);
+	run_with(lab, &host, S);
+	assert_true(has_event(lab, "AddressConflict d/a"));
+	assert_false(reports(lab, "announcedVIPs") || reports(lab, "declinedVIPs"));
+	lab_finish(lab);
+}
 
-		service_create(lab, "a", requests[i][0], requests[i][1]);
-		expect_on_time(lab, &host);
-		run_with(lab, &host, S);
-		assert_true(has_event(lab, "AddressConflict d/a"));
-		lab_finish(lab);
-	}
+/* The VIP also has a BGPAdvertisement, but no router. */
+static void test_reports(void **)
+{
+	struct lab *lab = lab_yielding();
+
+	assert_true(reports(lab, "declinedVIPs") && !reports(lab, "announcedVIPs"));
+	advertisement_put(lab, "second", "Yield");
+	run_with(lab, &host, S);
+	assert_false(reports(lab, "declinedVIPs") || reports(lab, "announcedVIPs"));
+	run_with(lab, &nobody, PROBE_RETRY + 2 * S);
+	assert_true(reports(lab, "announcedVIPs"));
+	service_put(lab, "a", false);
+	run_with(lab, &nobody, S);
+	assert_false(reports(lab, "announcedVIPs"));
+	lab_finish(lab);
 }
 
 static void test_speaker_only_installation_does_not_yield(void **ctx)
@@ -324,40 +334,26 @@ static void test_speaker_only_installation_does_not_yield(void **ctx)
 
 	(void)ctx;
 	lab->opt.passwords_secret = "";
-	service_create(lab, "a", "", "");
+	service_put(lab, "a", true);
 	expect_on_time(lab, &host);
 	lab_finish(lab);
 }
 
-/* The Service had its IP when the speaker started, and gets its first pod later. */
-static void test_existing_ip_does_not_yield(void **ctx)
+/* The ServiceL2Status is about the Service's VIP of the other family. */
+static void test_yields_after_a_restart(void **)
 {
 	struct lab *lab = lab_new();
 
-	(void)ctx;
-	service_put(lab, "a", "", "", true);
-	speaker_start(lab);
-	service_put(lab, "a", "'edited':'yes'", "", true);
+	service_put(lab, "a", true);
 	endpoint_put(lab, "a");
-	expect_on_time(lab, &host);
-	lab_finish(lab);
-}
-
-/* Another controller removes the IP from the status, and the operator restores it. */
-static void test_returning_ip_does_not_yield(void **ctx)
-{
-	struct lab *lab = lab_running();
-
-	(void)ctx;
-	service_create(lab, "a", "", "");
-	expect_on_time(lab, &nobody);
-	service_put(lab, "a", "", "", false);
-	cache_remove(lab->cache, API_ENDPOINTSLICE, "d/a-1");
-	run_with(lab, &nobody, S);
-	service_put(lab, "a", "", "", true);
-	run_with(lab, &nobody, S);
-	endpoint_put(lab, "a");
-	expect_on_time(lab, &host);
+	put(lab, API_SERVICEL2STATUS,
+	    "{'metadata':{'namespace':'" NS "','name':'l2-a','labels':{'" CACHE_LABEL_NODE
+	    "':'node1','" CACHE_LABEL_SERVICE "':'a','" CACHE_LABEL_NAMESPACE "':'d'}}}");
+	lab->opt.passwords_secret = "metallb-speaker-passwords";
+	peers = lab_join_peers(lab, (const char *[]){"peer1", "peer2"}, 2);
+	run_with(lab, &host, 30 * S);
+	assert_false(is_announced(lab));
+	assert_true(reports(lab, "declinedVIPs"));
 	lab_finish(lab);
 }
 
@@ -406,8 +402,8 @@ static void test_shared_ip_yields_if_it_is_new_for_all_services(void **ctx)
 	for (int requested = 0; requested <= 1; requested++) {
 		struct lab *lab = lab_running();
 
-		service_create(lab, "b", "", "");
-		service_create(lab, "c", "", requested ? ",'loadBalancerIP':'192.0.2.100'" : "");
+		service_put(lab, "b", true);
+		service_put(lab, "c", !requested);
 		run_with(lab, &nobody, 10 * S);
 		endpoint_put(lab, "c");
 		run_with(lab, &host, ON_TIME);
@@ -423,10 +419,10 @@ static void test_new_service_does_not_withdraw_a_shared_ip(void **ctx)
 	struct lab *lab = lab_running();
 
 	(void)ctx;
-	service_create(lab, "a", "", "");
+	service_put(lab, "a", true);
 	expect_on_time(lab, &nobody);
 	endpoint_put(lab, "b");
-	service_create(lab, "b", "", "");
+	service_put(lab, "b", true);
 	cache_remove(lab->cache, API_SERVICE, "d/a");
 	run_with(lab, &host, 30 * S);
 	assert_true(is_announced(lab));
@@ -439,7 +435,7 @@ static void test_service_that_joins_a_yielding_ip_gets_the_event(void **ctx)
 
 	(void)ctx;
 	endpoint_put(lab, "b");
-	service_create(lab, "b", "", "");
+	service_put(lab, "b", true);
 	run_with(lab, &host, PROBE_RETRY + 2 * S);
 	assert_false(is_announced(lab));
 	assert_true(has_event(lab, "AnnouncementSuppressed d/b"));
@@ -455,10 +451,10 @@ int main(void)
 		cmocka_unit_test(test_yields_if_the_first_pod_starts_later),
 		cmocka_unit_test(test_yields_if_the_advertisement_is_created_later),
 		cmocka_unit_test(test_advertisement_does_not_delay_a_used_ip),
-		cmocka_unit_test(test_requested_ip_does_not_yield),
+		cmocka_unit_test(test_other_ip_does_not_yield),
+		cmocka_unit_test(test_reports),
 		cmocka_unit_test(test_speaker_only_installation_does_not_yield),
-		cmocka_unit_test(test_existing_ip_does_not_yield),
-		cmocka_unit_test(test_returning_ip_does_not_yield),
+		cmocka_unit_test(test_yields_after_a_restart),
 		cmocka_unit_test(test_warn_in_any_advertisement_ends_the_yielding),
 		cmocka_unit_test(test_link_failure_does_not_end_the_yielding),
 		cmocka_unit_test(test_isolation_does_not_end_the_yielding),

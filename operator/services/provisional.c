@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Replaces an IP that automatic allocation chose and that turns out to be unusable, as a DHCP
+ * server does after a decline (RFC 2131, section 4.3.3).
+ *
+ * The write that assigns such an IP lists it in the Provisional condition, and a speaker's report
+ * that it announces the IP removes it from there. Only the operator writes that condition, so no
+ * report can take away an IP that was requested, adopted, restored or announced.
+ */
+#include <assert.h>
+
+#include "metallb/xalloc.h"
+#include "operator/services/assigner_impl.h"
+
+#define HOUR (3600 * USEC_PER_SEC)
+/* Later, DNS may point to the IP, or it may work without an announcement, as by a static route. */
+#define REPLACE_WITHIN HOUR
+/* Outlasts REPLACE_WITHIN, so that a search which has reached DECLINED_MAX does not start again. */
+#define DECLINED_TTL (2 * HOUR)
+#define DECLINED_MAX 64
+
+void pass_load_declined(struct assigner_pass *p)
+{
+	const struct api_condition *c = service_find_condition(p->svc, SERVICE_CONDITION_DECLINED);
+
+	if (!c || p->wall >= c->last_transition + DECLINED_TTL)
+		return;
+	p->out->declined = arena_strdup(p->out->arena, c->message);
+	p->out->expires = c->last_transition + DECLINED_TTL;
+}
+
+static bool is_provisional(const struct assigner_pass *p, const struct ip *ip)
+{
+	return p->request.n == 0 && service_is_provisional(p->svc, ip) &&
+	       !network_ips_find(&p->as->announced, ip);
+}
+
+static bool may_decline(const struct assigner_pass *p)
+{
+	const char *rest = p->out->declined ?: "";
+	size_t n = 0;
+
+	for (struct ip ip; condition_next_ip(&rest, &ip);)
+		n++;
+	return n < DECLINED_MAX && p->wall < p->requester.since + REPLACE_WITHIN;
+}
+
+/* Allocates `ips` instead of p->current, of which they are all or part. */
+static void keep(struct assigner_pass *p, const struct alloc_ips *ips)
+{
+	allocator_release(p->as->alloc, p->requester.key);
+	if (ips->n > 0 && !allocator_assign(p->as->alloc, &p->requester, ips, ALLOC_CURRENT, NULL))
+		assert(0 && "this pass has just confirmed these IPs");
+	p->current = *ips;
+}
+
+/*
+ * Replaces one IP of p->current. Without a replacement, the Service keeps a host's IP, which that
+ * host may release. It gives up any other, which kube-proxy in IPVS mode would bind on every node.
+ */
+static bool replace(struct assigner_pass *p, const struct network_ip *bad)
+{
+	struct allocator *a = p->as->alloc;
+	const struct alloc_ips before = p->current;
+	const struct alloc_ips rest = {{before.ip[ip_eq(&before.ip[0], &bad->ip)]}, before.n - 1};
+
+	keep(p, &rest);
+	if ((rest.n > 0 ? allocator_add_family
+			: allocator_allocate)(a, &p->requester, &p->constraints, &p->current, NULL))
+		return true;
+	if (bad->role != NETWORK_HOST && (rest.n == 0 || pass_fits_families(p, &rest)))
+		return true;
+	keep(p, &before);
+	return false;
+}
+
+static void report(struct assigner_pass *p, const struct network_ip *bad)
+{
+	_cleanup_(buf_fini) struct buf text = {};
+	const char *declined = p->out->declined;
+	char ip[IP_STR_MAX];
+
+	network_ip_describe(bad, &text);
+	buf_add_str(&text, p->current.n ? "; the Service now has " : "; no other IP is free");
+	alloc_ips_format(&p->current, &text);
+	pass_event(p, true, ASSIGNER_IP_DECLINED, "%s", buf_str(&text));
+	/* The speakers keep reporting the other roles. */
+	if (bad->role == NETWORK_HOST)
+		p->out->declined = arena_printf(p->out->arena, "%s%s%s", declined ?: "",
+						declined ? ", " : "", ip_format(&bad->ip, ip));
+}
+
+bool pass_decline(struct assigner_pass *p)
+{
+	const struct alloc_ips before = p->current;
+	size_t entry = ip_history_find(&p->history, &before);
+
+	for (const struct ip *ip = before.ip; ip < before.ip + before.n; ip++) {
+		const struct network_ip *bad = allocator_find_network_ip(p->as->alloc, ip);
+
+		if (!bad || bad->role == NETWORK_NODE || !is_provisional(p, ip) || !may_decline(p))
+			continue;
+		if (!replace(p, bad)) {
+			p->awaits_replacement = true;
+			continue;
+		}
+		report(p, bad);
+		/* The replacement inherits the rank, and the declined IP is never restored. */
+		if (entry < p->history.n && p->current.n > 0)
+			p->history.entries[entry] = p->current;
+		else
+			ip_history_remove(&p->history, entry);
+		p->replaced = true;
+		return p->current.n == before.n;
+	}
+	return false;
+}
+
+/* Reports whether automatic allocation has chosen the IP in this pass. */
+static bool is_chosen(const struct assigner_pass *p, const struct ip *ip)
+{
+	if (p->request.n > 0 || alloc_ips_contain(&p->status, ip))
+		return false;
+	for (size_t i = 0; !p->replaced && i < p->history.n; i++)
+		if (alloc_ips_contain(&p->history.entries[i], ip))
+			return false;
+	return true;
+}
+
+void pass_store_provisional(struct assigner_pass *p)
+{
+	const struct alloc_ips *ips = p->out->keep_ips ? &p->status : &p->out->ips;
+	_cleanup_(buf_fini) struct buf text = {};
+	struct alloc_ips provisional = {};
+
+	for (const struct ip *ip = ips->ip; ip < ips->ip + ips->n; ip++)
+		if (is_chosen(p, ip) || is_provisional(p, ip))
+			provisional.ip[provisional.n++] = *ip;
+	alloc_ips_format(&provisional, &text);
+	p->out->provisional = provisional.n ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
+}
