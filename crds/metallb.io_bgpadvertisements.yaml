@@ -57,7 +57,7 @@ spec:
                 description: >-
                   Number of additional copies of the local AS number in the AS_PATH that eBGP peers
                   receive. If several advertisements produce a route, the highest value applies.
-                  The frr-k8s backends do not support it. This field is a metallb-c extension.
+                  The frr-k8s backends need frr-k8s 0.0.27 or later.
                 type: integer
                 format: int32
                 minimum: 0

@@ -108,6 +108,13 @@ spec:
                                         properties:
                                           localPref: {type: integer, format: int64}
                                           prefixes: {type: array, minItems: 1, items: {type: string}}
+                                    withAsPathPrepend:
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          asPathPrepend: {type: integer, minimum: 1, maximum: 10}
+                                          prefixes: {type: array, minItems: 1, items: {type: string}}
                                     withCommunity:
                                       type: array
                                       items:

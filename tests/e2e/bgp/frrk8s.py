@@ -21,7 +21,7 @@ class NodeFrr(Frr):
     def config(self):
         lines = ["hostname node"]
         for neighbor in self.router["neighbors"]:
-            lines += _out_filter(neighbor)
+            lines += _out_filter(neighbor, self.asn)
         lines += ["route-map in deny 1", "exit", f"router bgp {self.asn}", f" bgp router-id {self.router_id}"]
         lines += [" no bgp ebgp-requires-policy", " no bgp default ipv4-unicast", " no bgp network import-check"]
         for neighbor in self.router["neighbors"]:
@@ -52,12 +52,14 @@ def _session(neighbor):
     return lines
 
 
-def _out_filter(neighbor):
+def _out_filter(neighbor, asn):
     """Returns the outbound route map: entries that set attributes and fall through, then the allowed prefixes."""
     advertise, name = neighbor["toAdvertise"], f"{neighbor['address']}-out"
     entries = []
     for item in advertise.get("withLocalPref", []):
         entries.append((item["prefixes"], [f"set local-preference {item['localPref']}", "on-match next"]))
+    for item in advertise.get("withAsPathPrepend", []):
+        entries.append((item["prefixes"], ["set as-path prepend" + f" {neighbor.get('localASN', asn)}" * item["asPathPrepend"], "on-match next"]))
     for item in advertise.get("withCommunity", []):
         kind, value = "community", item["community"]
         if value.startswith("large:"):

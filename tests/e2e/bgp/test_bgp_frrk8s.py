@@ -208,7 +208,7 @@ def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
     """FRR runs on each node, configured from that node's FRRConfiguration. The router receives the expected routes."""
     tor = router()
     peer(lab, tor.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
-    addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"])
+    addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"], asPathPrepend=3)
     found = wait_specs(lab, lambda spec: len(prefixes_of(spec)[0]) == 2, "the prefixes in each object")
     daemons = []
     try:
@@ -220,7 +220,7 @@ def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
             prefix = host_prefix(address)
             lab.wait(lambda: len(paths(tor, prefix)) == 3, 20, f"three paths for {prefix}: {daemons[0].logs()}")
             for path in paths(tor, prefix):
-                assert path["aspath"]["string"] == str(MY_ASN)
+                assert path["aspath"]["string"].split() == [str(MY_ASN)] * 4
                 assert path["community"]["list"] == ["65000:77"]
                 assert path["largeCommunity"]["list"] == ["65000:1:7"]
     except TimeoutError as error:
@@ -233,11 +233,11 @@ def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
 
 def test_ignored_attributes_are_named_and_not_shown_as_sent(crd_installed, lab):
     peer(lab, "192.0.2.1")
-    serve(lab, [POOL4], "SingleStack", asPathPrepend=3, localPref=200)
-    wait_output(lab, ["doctor"], 1, "BGPAdvertisement routed: spec.asPathPrepend: is ignored")
+    serve(lab, [POOL4], "SingleStack", asPathPrepend=3, localPref=200, linkBandwidth="ReadyPods")
+    wait_output(lab, ["doctor"], 1, "BGPAdvertisement routed: spec.linkBandwidth: is ignored")
     lab.wait(lambda: len(statuses(lab)) == 3, 30, "the routes")
     output = cli(lab.cluster, "why", f"{lab.namespace}/web")[1]
-    assert "/32" in output and "asPathPrepend 3" not in output and "localPref 200" not in output, output
+    assert "/32" in output and "asPathPrepend 3" in output and "localPref 200" not in output, output
 
 
 def test_plugin_reports_the_session_states(crd_installed, lab):

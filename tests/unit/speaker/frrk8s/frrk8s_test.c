@@ -100,7 +100,7 @@ static void strs_count(struct strs *s, const char *const *list)
 		s->n++;
 }
 
-static const struct announce_route *route_make(const struct route *in, struct arena *a)
+static struct announce_route *route_make(const struct route *in, struct arena *a)
 {
 	struct announce_route *r = arena_calloc(a, 1, sizeof(*r));
 	struct community_value *c = arena_calloc(a, ARRAY_SIZE(in->communities), sizeof(*c));
@@ -283,6 +283,47 @@ static void test_specs(void **state)
 		json_object_put(want);
 		json_object_put(got);
 	}
+}
+
+/* The highest count of a prefix applies, and iBGP peers get none. */
+static void test_prepending(void **state)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct config *cfg = config_of(PEER("a", "peerASN: 64512, peerAddress: 192.0.2.1")
+					       PEER("b", "peerASN: 65001, peerAddress: 192.0.2.2"));
+	const struct config_peer *peers[] = {&cfg->peers[0], &cfg->peers[1]};
+	static const struct {
+		const char *prefix;
+		uint8_t count;
+	} wanted[] = {
+		{"10.0.0.1/32", 10}, {"10.0.0.1/32", 1}, {"10.0.0.2/32", 2}, {"10.0.0.3/32", 0}};
+	const struct announce_route *routes[ARRAY_SIZE(wanted)];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(wanted); i++) {
+		struct announce_route *r =
+			route_make(&(struct route){.prefix = wanted[i].prefix}, a);
+
+		r->attrs.as_path_prepend = wanted[i].count;
+		routes[i] = r;
+	}
+	_cleanup_(json_putp) json_object *got =
+		frr_configuration_spec(&(struct frr_input){.cfg = cfg,
+							   .peers = peers,
+							   .n_peers = 2,
+							   .routes = routes,
+							   .n_routes = ARRAY_SIZE(routes),
+							   .node = "node-a"});
+	_cleanup_(json_putp) json_object *want =
+		yaml_json("[{prefixes: [10.0.0.2/32], asPathPrepend: 2}, "
+			  "{prefixes: [10.0.0.1/32], asPathPrepend: 10}]");
+	json_object *neighbors =
+		kube_json_get(json_item(json_at(got, "bgp", "routers"), 0), "neighbors");
+
+	assert_null(json_at(json_item(neighbors, 0), "toAdvertise", "withAsPathPrepend"));
+	assert_true(json_object_equal(
+		want, json_at(json_item(neighbors, 1), "toAdvertise", "withAsPathPrepend")));
+	config_free(cfg);
 }
 
 static void test_routers(void **state)
@@ -594,6 +635,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_specs),
+		cmocka_unit_test(test_prepending),
 		cmocka_unit_test(test_routers),
 		cmocka_unit_test(test_bfd),
 		cmocka_unit_test(test_no_peers_and_redaction),

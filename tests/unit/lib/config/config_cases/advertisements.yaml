@@ -278,5 +278,4 @@ objects:
   bgp a: {asPathPrepend: 1}
   bgp b: {linkBandwidth: ReadyPods}
 findings: |
-  warning bgp a spec.asPathPrepend is ignored: the frr-k8s backends do not support it
   warning bgp b spec.linkBandwidth is ignored: the frr-k8s backends do not support it
