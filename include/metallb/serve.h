@@ -66,8 +66,8 @@ struct serve_tls {
 };
 
 /*
- * Parses --tls-min-version ("", VersionTLS12 or VersionTLS13), --tls-cipher-suites (comma-separated
- * IANA names; requires VersionTLS12) and --tls-curve-preferences (comma-separated IANA group IDs).
+ * Parses --tls-min-version ("", or VersionTLS10 to 13), --tls-cipher-suites (comma-separated
+ * IANA names; no effect on TLS 1.3) and --tls-curve-preferences (comma-separated IANA group IDs).
  * Each string may be NULL. Release the result with serve_tls_fini().
  */
 bool serve_tls_parse(struct serve_tls *tls, const char *min_version, const char *ciphers,

@@ -8,10 +8,12 @@
  */
 #include "lib/serve/tls.h"
 
+#include <fnmatch.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <string.h>
 
+#include "metallb/log.h"
 #include "metallb/x509.h"
 #include "metallb/xalloc.h"
 
@@ -25,8 +27,17 @@ static const struct {
 	long id;
 	const char *name;
 } curves_known[] = {
-	{23, "P-256"}, {24, "P-384"}, {25, "P-521"}, {29, "X25519"},
+	{23, "P-256"},
+	{24, "P-384"},
+	{25, "P-521"},
+	{29, "X25519"},
+#if OPENSSL_VERSION_PREREQ(3, 5)
+	{4587, "SecP256r1MLKEM768"},
+	{4588, "X25519MLKEM768"},
+	{4589, "SecP384r1MLKEM1024"},
+#else
 	{4587, NULL},  {4588, NULL},  {4589, NULL},
+#endif
 };
 
 static const char *openssl_reason(void)
@@ -54,8 +65,14 @@ static bool list_add(struct buf *list, const char *name)
 
 static bool ciphers_add(struct buf *list, const char *name, struct err *err)
 {
-	const char *openssl = OPENSSL_cipher_name(name);
+	/* Kubernetes also accepts the names of the ChaCha20 suites without their hash. */
+	_cleanup_free_ char *iana =
+		xasprintf("%s%s", name, fnmatch("TLS_ECDHE_*_POLY1305", name, 0) ? "" : "_SHA256");
+	const char *openssl = OPENSSL_cipher_name(iana);
 
+	/* Go still has these broken ciphers, but OpenSSL is built without them. */
+	if (fnmatch("TLS_*_WITH_@(RC4_128|3DES_EDE_CBC)_SHA", name, FNM_EXTMATCH) == 0)
+		return true;
 	if (strncmp(name, "TLS_", 4) != 0 || !openssl || strcmp(openssl, "(NONE)") == 0)
 		return err_set(err, "--tls-cipher-suites: unknown cipher suite \"%s\"", name);
 	/* TLS 1.3 suites are accepted but ignored, because they are not configurable here. */
@@ -107,7 +124,7 @@ static bool parse_version(int *version, const char *text, struct err *err)
 {
 	if (!text || !*text || strcmp(text, "VersionTLS13") == 0)
 		*version = TLS1_3_VERSION;
-	else if (strcmp(text, "VersionTLS12") == 0)
+	else if (fnmatch("VersionTLS1[012]", text, 0) == 0) /* RFC 8996 forbids 1.0 and 1.1. */
 		*version = TLS1_2_VERSION;
 	else
 		return err_set(err,
@@ -125,19 +142,15 @@ bool serve_tls_parse(struct serve_tls *tls, const char *min_version, const char 
 
 	if (!parse_version(&version, min_version, err))
 		return false;
-	if (ciphers && *ciphers) {
-		if (version != TLS1_2_VERSION)
-			return err_set(err, "--tls-cipher-suites needs "
-					    "--tls-min-version=VersionTLS12");
-		if (!flag_each("--tls-cipher-suites", ciphers, &cipher_list, ciphers_add, err))
-			return false;
-	}
+	if (ciphers && *ciphers &&
+	    !flag_each("--tls-cipher-suites", ciphers, &cipher_list, ciphers_add, err))
+		return false;
 	if (curves && *curves) {
 		if (!flag_each("--tls-curve-preferences", curves, &group_list, curves_add, err))
 			return false;
 		if (group_list.len == 0)
-			return err_set(err, "--tls-curve-preferences: this build of OpenSSL has "
-					    "none of these curves");
+			log_warn("serve: OpenSSL lacks these curves, using its defaults", "curves",
+				 curves, NULL);
 	}
 	*tls = (struct serve_tls){.min_version = version};
 	if (cipher_list.len > 0)

@@ -96,11 +96,11 @@ PATTERNS_MAX = int(re.search(r"#define EXCLUDE_PATTERNS_MAX (\d+)", (ROOT / "spe
     ({"speaker.settings.excludeInterfaces": ["a"] * (PATTERNS_MAX + 1)}, f"at most {PATTERNS_MAX}"),
     ({"speaker.settings.excludeInterfaces": ["a", 1]}, "[1]: 1 must be of type string"),
     ({"tls.minVersion": 1.3}, "tls.minVersion: "),
-    ({"controller.tlsMinVersion": "VersionTLS11"}, "tls.minVersion: "),
-    ({"tls.cipherSuites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, "requires tls.minVersion=VersionTLS12"),
+    ({"controller.tlsMinVersion": "VersionTLS14"}, "tls.minVersion: "),
+    ({"tls.cipherSuites": "TLS_CHACHA20_POLY1305"}, "tls.cipherSuites: "),
     *(({**TLS12, "tls.cipherSuites": text}, "tls.cipherSuites: ") for text in
-      ("ECDHE-RSA-AES128-GCM-SHA256", "TLS_RSA_WITH_RC4_128_SHA", "TLS_AES_128_GCM_SHA256,", ["TLS_AES_128_GCM_SHA256"])),
-    *(({"tls.curvePreferences": text}, "tls.curvePreferences: ") for text in ("X25519", "29,29", "4588", 30, [29])),
+      ("ECDHE-RSA-AES128-GCM-SHA256", "TLS_RSA_WITH_RC4_128_MD5", "TLS_AES_128_GCM_SHA256,", ["TLS_AES_128_GCM_SHA256"])),
+    *(({"tls.curvePreferences": text}, "tls.curvePreferences: ") for text in ("X25519", "29,29", "4590", 30, [29])),
 ], ids=lambda value: json.dumps(value)[:80])
 def test_other_invalid_values(values, message):
     assert_rejected(values, message)
@@ -113,6 +113,22 @@ def test_other_valid_values(helm):
                          "speaker.memberlist.mlBindAddrOverride": "::", "speaker.gratuitousARPInterval": 10**9, "speaker.livenessProbe.port": 0,
                          "speaker.livenessProbe.enabled": False, "speaker.readinessProbe.enabled": False}, helm)
     assert f"--tls-cipher-suites={suites}" in args and speaker_accepts(*args)
+
+
+# The names that MetalLB accepts: those of Go's crypto/tls, and two short names from Kubernetes.
+GO_SUITES = ",".join([
+    "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
+    "TLS_RSA_WITH_3DES_EDE_CBC_SHA", "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
+    *(f"TLS_ECDHE_{key}_WITH_CHACHA20_POLY1305{digest}" for key in ("RSA", "ECDSA") for digest in ("", "_SHA256")),
+    *(f"TLS_{exchange}_WITH_{cipher}" for exchange in ("RSA", "ECDHE_RSA", "ECDHE_ECDSA")
+      for cipher in ("RC4_128_SHA", "AES_128_CBC_SHA", "AES_256_CBC_SHA", "AES_128_CBC_SHA256", "AES_128_GCM_SHA256", "AES_256_GCM_SHA384")),
+])
+
+
+@pytest.mark.parametrize("version, curves", [("", "4588"), ("VersionTLS10", "4587,4589"), ("VersionTLS11", "29"), ("VersionTLS12", "4588,23")])
+def test_tls_settings_of_metallb(version, curves):
+    args = speaker_args({"tls.minVersion": version, "tls.cipherSuites": GO_SUITES, "tls.curvePreferences": curves})
+    assert f"--tls-cipher-suites={GO_SUITES}" in args
 
 
 def pcre2_accepts(patterns):

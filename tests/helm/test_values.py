@@ -121,7 +121,6 @@ def render_many(directory, cases, helm):
 def test_every_value_takes_effect_or_is_named(tmp_path, helm):
     cases = list(changes())
     needed = {"frrk8s.external": {"frrk8s.namespace": "frr"}}
-    needed |= dict.fromkeys(("tls.cipherSuites", "controller.tlsCipherSuites"), {"tls.minVersion": "VersionTLS12"})
     values = [nest({**BASE, **needed.get(path, {}), path: value}) for path, value in cases]
     base, again, *results = render_many(tmp_path, [nest(BASE), nest(BASE), *values], helm)
     assert base == again and not base[1] and str(MARK) not in base[0]

@@ -100,14 +100,13 @@ and Helm has only Go's parser, which accepts more in some places. So a pattern m
 
 {{- /* Checks the TLS flags of all programs, .minVersion, .cipherSuites and .curvePreferences, as lib/serve/tls.c does. */ -}}
 {{- define "metallb.checkTLS" -}}
-{{- if not (has .minVersion (list "" "VersionTLS12" "VersionTLS13")) }}
+{{- if not (has .minVersion (list "" "VersionTLS10" "VersionTLS11" "VersionTLS12" "VersionTLS13")) }}
 {{- fail (printf "tls.minVersion: %s is invalid; use VersionTLS12 or VersionTLS13" (toJson .minVersion)) }}
 {{- end }}
 {{- with .cipherSuites }}
-{{- if ne $.minVersion "VersionTLS12" }}{{ fail "tls.cipherSuites requires tls.minVersion=VersionTLS12" }}{{ end }}
 {{- $aead := "AES_128_GCM_SHA256|AES_256_GCM_SHA384" }}
-{{- $known := printf "^TLS_(%s|((ECDHE_ECDSA|ECDHE_RSA|DHE_RSA)_WITH_)?CHACHA20_POLY1305_SHA256|%s|%s)$" $aead
-  (printf "(ECDHE_ECDSA|ECDHE_RSA|DHE_RSA|RSA)_WITH_(%s|AES_(128|256)_CBC_SHA|AES_128_CBC_SHA256)" $aead)
+{{- $known := printf "^TLS_(%s|((ECDHE_ECDSA|ECDHE_RSA|DHE_RSA)_WITH_)?CHACHA20_POLY1305_SHA256|ECDHE_(ECDSA|RSA)_WITH_CHACHA20_POLY1305|%s|%s)$" $aead
+  (printf "(ECDHE_ECDSA|ECDHE_RSA|DHE_RSA|RSA)_WITH_(%s|(AES_(128|256)_CBC|3DES_EDE_CBC|RC4_128)_SHA|AES_128_CBC_SHA256)" $aead)
   "(ECDHE_ECDSA|ECDHE_RSA)_WITH_AES_256_CBC_SHA384|(DHE_RSA|RSA)_WITH_AES_256_CBC_SHA256" }}
 {{- range splitList "," (toString .) }}
 {{- if not (regexMatch $known (trimAll " " .)) }}
@@ -118,10 +117,8 @@ and Helm has only Go's parser, which accepts more in some places. So a pattern m
 {{- with .curvePreferences }}
 {{- $curves := list }}
 {{- range splitList "," (toString .) }}{{ $curves = append $curves (trimAll " " .) }}{{ end }}
-{{- /* The programs ignore the post-quantum groups that MetalLB accepts. */}}
-{{- $curves = without $curves "4587" "4588" "4589" }}
-{{- if or (not $curves) (without $curves "23" "24" "25" "29") (ne (len $curves) (len (uniq $curves))) }}
-{{- fail (printf "tls.curvePreferences: %s is invalid; use one or more of 23, 24, 25 and 29, separated by commas" (toJson .)) }}
+{{- if or (without $curves "23" "24" "25" "29" "4587" "4588" "4589") (ne (len $curves) (len (uniq $curves))) }}
+{{- fail (printf "tls.curvePreferences: %s is invalid; use one or more of 23, 24, 25, 29 and 4587 to 4589, separated by commas" (toJson .)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1019,11 +1019,25 @@ static void test_tls_parse(void **state)
 		 "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
 		 "", "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES256-GCM-SHA384", NULL, NULL},
 		{"VersionTLS12", "TLS_AES_128_GCM_SHA256", "", NULL, NULL, NULL},
+#if OPENSSL_VERSION_PREREQ(3, 5)
+		{"", "", "4588,24", NULL, "X25519MLKEM768:P-384", NULL},
+#else
 		{"", "", "4588,24", NULL, "P-384", NULL},
-		{"VersionTLS11", "", "", NULL, NULL,
-		 "--tls-min-version: \"VersionTLS11\" must be VersionTLS12 or VersionTLS13"},
-		{"", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "", NULL, NULL,
-		 "--tls-cipher-suites needs --tls-min-version=VersionTLS12"},
+		{"", "", "4588", NULL, NULL, NULL},
+#endif
+		{"VersionTLS10", "", "", NULL, NULL, NULL},
+		{"VersionTLS11", "", "", NULL, NULL, NULL},
+		{"", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "", "ECDHE-ECDSA-AES128-GCM-SHA256",
+		 NULL, NULL},
+		{"", "TLS_NONE", "", NULL, NULL,
+		 "--tls-cipher-suites: unknown cipher suite \"TLS_NONE\""},
+		{"VersionTLS12",
+		 "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "",
+		 "ECDHE-RSA-CHACHA20-POLY1305:ECDHE-ECDSA-CHACHA20-POLY1305", NULL, NULL},
+		{"VersionTLS12",
+		 "TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA,"
+		 "TLS_RSA_WITH_AES_128_CBC_SHA",
+		 "", "AES128-SHA", NULL, NULL},
 		{"VersionTLS12", "ECDHE-ECDSA-AES128-GCM-SHA256", "", NULL, NULL,
 		 "--tls-cipher-suites: unknown cipher suite \"ECDHE-ECDSA-AES128-GCM-SHA256\""},
 		{"", "", "23,23", NULL, NULL, "--tls-curve-preferences: 23 is listed twice"},
@@ -1045,8 +1059,6 @@ static void test_tls_parse(void **state)
 		{"", "", "X25519", NULL, NULL,
 		 "--tls-curve-preferences: \"X25519\" is not a number; use an IANA group ID, such "
 		 "as 29 for X25519"},
-		{"", "", "4588", NULL, NULL,
-		 "--tls-curve-preferences: this build of OpenSSL has none of these curves"},
 		{"", "", "23,", NULL, NULL,
 		 "--tls-curve-preferences: \"\" is not a number; use an IANA group ID, such as 29 "
 		 "for X25519"},
@@ -1065,6 +1077,9 @@ static void test_tls_parse(void **state)
 			continue;
 		}
 		assert_true(ok);
+		bool only_13 = !*cases[i].version || strcmp(cases[i].version, "VersionTLS13") == 0;
+
+		assert_int_equal(tls.min_version, only_13 ? TLS1_3_VERSION : TLS1_2_VERSION);
 		assert_string_equal(tls.ciphers ? tls.ciphers : "",
 				    cases[i].want_ciphers ? cases[i].want_ciphers : "");
 		assert_string_equal(tls.groups ? tls.groups : "",
