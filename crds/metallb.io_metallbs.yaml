@@ -774,7 +774,7 @@ spec:
                 type: boolean
               speakerGratuitousARPInterval:
                 description: >-
-                  Approximate interval between periodic gratuitous ARP and NDP announcements; 0
+                  Longest interval between periodic gratuitous ARP and NDP announcements; 0
                   announces a VIP only when it moves. Default: 180s.
                 type: string
               speakerConfig:

@@ -43,7 +43,7 @@ enum setting_type {
 /* clang-format off */
 #define SPEAKER_SETTINGS_OF_SPEC(X)                                                                \
 	X(REFRESH, "speakerGratuitousARPInterval", "gratuitous-arp-interval", NULL, "180s", TIME, 1000, 86400000, \
-	  refresh_interval, "approximate interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves") \
+	  refresh_interval, "longest interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves") \
 	X(MARK_PODS, "markPodsNotReady", "mark-pods-not-ready", NULL, "false", BOOL, 0, 0,             \
 	  mark_pods_not_ready, "report dead nodes to the operator, which marks their pods as not ready")
 

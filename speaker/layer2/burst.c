@@ -118,18 +118,18 @@ static usec_t align_to_batch(usec_t at)
 /* Finishes a round and schedules the next. */
 static void round_done(struct responder *r, struct responder_vip *addr, usec_t now)
 {
-	usec_t next = USEC_NEVER;
+	usec_t next = USEC_NEVER, interval = r->opt.refresh_interval;
 
 	if (addr->rounds_left > 0)
 		addr->rounds_left--;
-	if (addr->rounds_left > 0) {
+	if (addr->rounds_left > 0)
 		next = align_to_batch(now + RESPONDER_INTERVAL);
-	} else if (r->opt.refresh_interval > 0) {
-		uint32_t half = (uint32_t)(r->opt.refresh_interval / 2 / USEC_PER_MSEC);
+	/* The interval is an upper bound, because users derive it from a switch's aging time. */
+	if (interval > 0 && next > now + interval) {
+		usec_t jitter =
+			random_below(r->opt.random, (uint32_t)(interval / 4 / USEC_PER_MSEC));
 
-		next = align_to_batch(now + r->opt.refresh_interval * 3 / 4 +
-				      (usec_t)random_below(r->opt.random, half + 1) *
-					      USEC_PER_MSEC);
+		next = align_to_batch(now + interval * 3 / 4 + jitter * USEC_PER_MSEC);
 	}
 	deadlines_set(&r->deadlines, &addr->deadline, next);
 	r->sending = NULL;

@@ -24,7 +24,7 @@ struct responder;
 #define RESPONDER_ROUNDS          5 /* rounds of announcements per burst */
 #define RESPONDER_INTERVAL        (1100 * USEC_PER_MSEC)
 #define RESPONDER_BATCH           (100 * USEC_PER_MSEC) /* Rounds repeat at multiples of this. */
-#define RESPONDER_REFRESH         (180 * USEC_PER_SEC)  /* default; jittered by +/-25% */
+#define RESPONDER_REFRESH         (180 * USEC_PER_SEC)  /* default; jitter takes off up to 25% */
 #define RESPONDER_CLAIMS_MAX      64
 #define RESPONDER_DEFEND_INTERVAL (10 * USEC_PER_SEC)
 #define RESPONDER_PEER_DELAY      (200 * USEC_PER_MSEC)

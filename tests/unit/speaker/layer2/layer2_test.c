@@ -661,12 +661,28 @@ static void test_refresh(void **state)
 	last = now - RESPONDER_INTERVAL;
 	for (int i = 0; i < 50; i++) {
 		now = responder_deadline(r);
-		assert_in_range(now - last, refresh * 3 / 4, refresh * 5 / 4);
+		assert_in_range(now - last, refresh * 3 / 4, refresh);
 		assert_int_equal(drain(r, now), 2);
 		last = now;
 	}
 	responder_burst_all(r, now, USEC_PER_SEC);
 	assert_in_range(responder_deadline(r), now, now + USEC_PER_SEC);
+	responder_free(r);
+}
+
+/* The shortest interval is below that of a burst's rounds. */
+static void test_shortest_refresh(void **state)
+{
+	struct responder *r = responder_make(USEC_PER_SEC);
+	usec_t now = 0;
+
+	(void)state;
+	announce(r, "192.0.2.9", "eth0", 0);
+	for (int i = 0; i < 50; i++) {
+		assert_int_equal(drain(r, now), 2);
+		assert_in_range(responder_deadline(r) - now, USEC_PER_SEC / 2, USEC_PER_SEC);
+		now = responder_deadline(r);
+	}
 	responder_free(r);
 }
 
@@ -858,6 +874,7 @@ int main(void)
 		cmocka_unit_test(test_losing_a_link_reannounces_on_the_others),
 		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),
+		cmocka_unit_test(test_shortest_refresh),
 		cmocka_unit_test(test_groups),
 		cmocka_unit_test(test_deadlines),
 		cmocka_unit_test(test_ndp_fields),
