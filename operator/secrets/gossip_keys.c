@@ -5,19 +5,18 @@
 #include <stdio.h>
 #include <string.h>
 
-/*
- * Adds a base64-encoded key, truncated to 44 characters. That is still valid base64 and includes
- * the first 32 bytes of the key, which are all that our speakers use. MetalLB 0.16.2 uses all.
- */
+#include "metallb/xalloc.h"
+
 static void add(struct gossip_keys *keys, const char *value)
 {
-	size_t n = strlen(value);
+	if (*value && keys->n < GOSSIP_KEYS_MAX)
+		keys->items[keys->n++] = xstrdup(value);
+}
 
-	if (n == 0 || keys->n == GOSSIP_KEYS_MAX)
-		return;
-	n = n < sizeof(keys->items[0]) ? n : sizeof(keys->items[0]) - 1;
-	memcpy(keys->items[keys->n], value, n);
-	keys->items[keys->n++][n] = '\0';
+void gossip_keys_fini(struct gossip_keys *keys)
+{
+	while (keys->n > 0)
+		free(keys->items[--keys->n]);
 }
 
 struct gossip_keys gossip_keys_current(struct json_object *secret)
@@ -43,16 +42,18 @@ struct gossip_keys gossip_keys_ring(struct json_object *secret)
 struct json_object *gossip_keys_patch(const struct gossip_keys *ring,
 				      const struct gossip_keys *current, bool prune)
 {
-	struct gossip_keys next = *current;
+	_cleanup_(gossip_keys_fini) struct gossip_keys next = {0};
 	struct json_object *data;
 	char name[32];
 
 	if (current->n == 0)
 		return NULL;
+	add(&next, current->items[0]);
 	for (size_t i = 0; i < ring->n && !prune; i++)
 		if (strcmp(ring->items[i], current->items[0]) != 0)
 			add(&next, ring->items[i]);
-	if (next.n == ring->n && memcmp(next.items, ring->items, sizeof(next.items)) == 0)
+	/* The previous keys keep their order, so only the first key or the count can differ. */
+	if (next.n == ring->n && strcmp(next.items[0], ring->items[0]) == 0)
 		return NULL;
 	data = json_new("{}");
 	for (size_t i = 0; i < next.n || i < ring->n; i++) {

@@ -14,9 +14,9 @@
 
 struct json_object;
 
-/* Base64-encoded secretkey values, truncated to the length that our speakers use. */
+/* Base64-encoded secretkey values. Release them with gossip_keys_fini(). */
 struct gossip_keys {
-	char items[GOSSIP_KEYS_MAX][45];
+	char *items[GOSSIP_KEYS_MAX];
 	size_t n;
 };
 
@@ -24,6 +24,7 @@ struct gossip_keys {
 struct gossip_keys gossip_keys_current(struct json_object *secret);
 /* Returns key1, key2, ... of the key ring Secret. */
 struct gossip_keys gossip_keys_ring(struct json_object *secret);
+void gossip_keys_fini(struct gossip_keys *keys);
 /*
  * Returns the `data` object of a patch that puts the current key first in the key ring. `prune`
  * drops all previous keys. Returns NULL if the key ring is up to date or there is no current key.

@@ -194,6 +194,12 @@ static void *cached_secret_new(struct json_object *o, struct gossip_keys keys)
 	return s;
 }
 
+static void cached_secret_free(void *value)
+{
+	gossip_keys_fini(&((struct cached_secret *)value)->keys);
+	free(value);
+}
+
 static void *decode_current(struct json_object *o, struct err *err)
 {
 	(void)err;
@@ -214,7 +220,7 @@ static struct kube_informer *watch(struct gossip_secret *gs, const char *name,
 		.n_sources = 1,
 		.ns = gs->spec.ns,
 		.name = name,
-		.free_value = free,
+		.free_value = cached_secret_free,
 		.on_any = on_cache_event,
 		.user = gs,
 	};

@@ -706,6 +706,8 @@ static void test_webhooks_follow_the_operator(void **state)
 
 /* ---- gossip keys ---- */
 
+#define KEY_START "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEy" /* 33 bytes */
+
 static void test_gossip_keys(void **state)
 {
 	static const struct {
@@ -730,12 +732,13 @@ static void test_gossip_keys(void **state)
 		 false,
 		 "{'key1':'eA==','key2':'1','key3':'2','key4':'3','key5':'4','key6':'5','key7':'6'"
 		 "}"},
-		/*
-		 * Only 32 bytes of a key are used, so a long key is truncated to 33 bytes: the next
-		 * multiple of base64's 3-byte groups.
-		 */
-		{"{'secretkey':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OQ=='}", "{}",
-		 false, "{'key1':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEy'}"},
+		/* MetalLB hashes the whole key, so keys that differ only at the end both stay. */
+		{"{'secretkey':'" KEY_START "Mw=='}", "{'key1':'" KEY_START "NA=='}", false,
+		 "{'key1':'" KEY_START "Mw==','key2':'" KEY_START "NA=='}"},
+		{"{'secretkey':'" KEY_START "Mw=='}", "{'key1':'" KEY_START "Mw=='}", false, ""},
+		/* An earlier version stored only the start of the key. */
+		{"{'secretkey':'" KEY_START "Mw=='}", "{'key1':'" KEY_START "'}", false,
+		 "{'key1':'" KEY_START "Mw==','key2':'" KEY_START "'}"},
 	};
 
 	(void)state;
@@ -744,8 +747,9 @@ static void test_gossip_keys(void **state)
 		_cleanup_free_ char *saved_json = xasprintf("{'data':%s}", cases[i].saved);
 		json_object *gossip = json_tokener_parse(text);
 		json_object *secret = json_tokener_parse(saved_json);
-		struct gossip_keys present = gossip_keys_current(gossip);
-		struct gossip_keys saved = gossip_keys_ring(secret);
+		_cleanup_(gossip_keys_fini) struct gossip_keys present =
+			gossip_keys_current(gossip);
+		_cleanup_(gossip_keys_fini) struct gossip_keys saved = gossip_keys_ring(secret);
 		json_object *data = gossip_keys_patch(&saved, &present, cases[i].prune);
 		struct buf out = {0};
 
