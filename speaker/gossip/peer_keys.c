@@ -33,7 +33,7 @@ size_t gsp_peer_next_keys(struct gsp_peer_keys *p, const struct gsp_keyring *rin
 		return n;
 	}
 	keys[n++] = &ring->keys[best];
-	if (best == 0)
+	if (best == 0 || (best == 1 && ring->keys[1].hashed)) /* The peer has the newest Secret. */
 		return n;
 	if (p->left > 0) {
 		p->left--;

@@ -72,7 +72,7 @@ const char *gsp_keyring_add_secret(struct gsp_keyring *ring, const void *secret,
 		0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55,
 	};
 	struct gsp_key padded = {.len = GSP_KEY_MAX};
-	struct gsp_key hashed = {.len = GSP_KEY_MAX, .dormant = true};
+	struct gsp_key hashed = {.len = GSP_KEY_MAX, .dormant = true, .hashed = true};
 	size_t n = MIN(len, GSP_KEY_MAX);
 
 	if (len == 0)

@@ -24,6 +24,7 @@ struct gsp_key {
 	uint8_t bytes[GSP_KEY_MAX];
 	size_t len;   /* 16, 24 or 32 */
 	bool dormant; /* Only decrypts, until some peer has used this key. */
+	bool hashed;  /* The other form of the preceding key in the ring, from the same Secret. */
 };
 
 /* keys[0] is the primary (newest) key; see peer_keys.h. An empty ring disables encryption. */

@@ -230,6 +230,23 @@ static void test_dormant_key_wakes_on_use(void **state)
 	}
 }
 
+/* MetalLB logs each packet that it cannot decrypt, and never learns the other form of its key. */
+static void test_hashed_key_is_not_outdated(void **state)
+{
+	const struct gsp_key *keys[GSP_KEYS_MAX];
+	struct gsp_peer_keys current = {0}, outdated = {0};
+	struct gsp_keyring ring = {0};
+
+	(void)state;
+	assert_null(gsp_keyring_add_secret(&ring, NEW, strlen(NEW)));
+	assert_null(gsp_keyring_add_secret(&ring, OLD, strlen(OLD)));
+	gsp_peer_used(&current, 1);
+	assert_int_equal(gsp_peer_next_keys(&current, &ring, keys), 1);
+	assert_ptr_equal(keys[0], &ring.keys[1]);
+	gsp_peer_used(&outdated, 3);
+	assert_int_equal(gsp_peer_next_keys(&outdated, &ring, keys), 2);
+}
+
 /* After the most rotations that the ring holds, a peer can still use the first Secret's keys. */
 static void test_rotation_keeps_dormant_keys(void **state)
 {
@@ -260,6 +277,7 @@ int main(void)
 		cmocka_unit_test(test_join),
 		cmocka_unit_test(test_join_with_dormant_key),
 		cmocka_unit_test(test_dormant_key_wakes_on_use),
+		cmocka_unit_test(test_hashed_key_is_not_outdated),
 		cmocka_unit_test(test_rotation_keeps_dormant_keys),
 	};
 
