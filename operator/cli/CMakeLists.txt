@@ -11,7 +11,7 @@ add_library(cli_model_core STATIC checks/admission.c checks/aggregates.c
   checks/crds.c checks/data_plane.c checks/environment.c checks/hosts.c checks/findings.c
   checks/frr_k8s.c checks/installation.c checks/migration.c checks/migration_settings.c
   checks/nodes.c checks/pod_readiness.c checks/probe.c checks/revisions.c checks/services.c
-  checks/pod_range.c checks/speaker_only.c checks/static_pod_image.c model/admission.c
+  checks/pod_range.c checks/speaker_only.c checks/split_brain.c checks/static_pod_image.c model/admission.c
   model/docs.c model/cluster.c model/control_plane.c model/decide.c model/facts.c model/foreign.c model/invalid.c
   model/last_move.c model/reported_health.c model/owners.c model/permissions.c model/retained.c
   model/rollouts.c model/routes.c model/sessions.c model/settings.c model/unannounced.c

@@ -90,6 +90,13 @@ void check_configured_vips(struct checker *ck);
 /* Reports routes that use a link without carrier although another link leads there. */
 void check_link_down_routes(struct checker *ck);
 
+/* ---- checks/split_brain.c ---- */
+
+/* Reports the Ready speakers of MetalLB that one of our speakers cannot hear. */
+void check_split_brain(struct checker *ck);
+/* Returns whether check_split_brain() has anything to report. */
+bool check_has_split_brain(const struct checker *ck);
+
 /* ---- checks/nodes.c ---- */
 
 /* Reports the nodes that the speakers consider failed. */

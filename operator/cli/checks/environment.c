@@ -395,6 +395,8 @@ void check_other_controllers(struct checker *ck)
 
 void check_layer2_balance(struct checker *ck)
 {
+	if (check_has_split_brain(ck)) /* Our speakers then own every VIP. */
+		return;
 	table_for_each (&ck->cluster->health.nodes, e) {
 		const struct reported_health *rh = e->value;
 

@@ -120,7 +120,8 @@ void check_node_health(struct checker *ck)
 				"Services",
 				rh->name);
 	}
-	if (n_failed == 0 && h->n_reports > 0)
+	check_split_brain(ck);
+	if (n_failed == 0 && h->n_reports > 0 && !check_has_split_brain(ck))
 		check_report(ck, OK, NULL, "%zu speakers report no failed node", h->n_reports);
 }
 

@@ -9,8 +9,6 @@
 #include "operator/coexist/workload.h"
 #include "operator/install/rollout.h"
 
-#define REPORT_LAG (5 * USEC_PER_SEC) /* maximum lag between reports of the same event */
-
 static bool is_silent(struct health_entry entry)
 {
 	return entry.state == NODE_DOWN || entry.state == NODE_STOPPED ||

@@ -14,6 +14,8 @@
 #include "metallb/table.h"
 #include "operator/cli/model/facts.h"
 
+#define REPORT_LAG (5 * USEC_PER_SEC) /* maximum lag between reports of the same event */
+
 /* The merged health of one node. Strings and JSON values are borrowed from struct facts. */
 struct reported_health {
 	const char *name;

@@ -937,7 +937,6 @@ cases:
       metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr-k8s}}]}
       bgpadvertisements: {items: [{metadata: {name: standby, namespace: ns}, spec: {asPathPrepend: 3, med: 10}}]}
     findings:
-      - "bad speaker-only: BGPAdvertisement standby: spec.asPathPrepend: is ignored"
       - "warning speaker-only: BGPAdvertisement standby: spec.med is not supported, and would be ignored by the speakers"
       - "bad migration: BGPAdvertisement standby: spec.med is not supported, and would be dropped"
   - id: migration-with-flux
@@ -1030,6 +1029,48 @@ cases:
           - {metadata: {name: n1}, status: &node-is-dead {conditions: [{type: Ready, status: Unknown}]}}
           - {metadata: {name: without-speaker}, status: *node-is-dead}
     findings: ["bad speaker-only: n1 is not Ready, which would stop the speakers' rollout"]
+  - id: old-speaker-gossips
+    facts: &half-migrated
+      nodes: {items: [{metadata: {name: n1}, status: *is-ready}, {metadata: {name: n2}, status: *is-ready}, {metadata: {name: n3}, status: *is-ready}]}
+      pods:
+        items:
+          - *checked1
+          - *checked2
+          - &held {metadata: {name: old}, spec: {nodeName: n3, containers: *metallb-speaker}, status: *is-ready}
+      configurationstates:
+        items: [&hears-n3 {status: {health: {node: n2, state: Up, peers: [{node: n3, state: GossipOnly, lastTransitionTime: "2025-12-31T23:59:00Z"}]}}}]
+    findings: [&still-runs "warning metallb: MetalLB's speaker still runs on n3"]
+  - id: old-speaker-does-not-gossip
+    facts: &split
+      <<: *half-migrated
+      configurationstates:
+        items:
+          - &misses-n3
+            status: {health: {node: n1, state: Up, imbalance: {vips: 9, fairShare: 3}, peers: [{node: n3, state: Stopped, lastTransitionTime: "2025-12-31T23:58:00Z"}]}}
+    findings: &split-brain [*still-runs, "bad node-health: MetalLB's speaker on n3 does not gossip with the new speakers"]
+  - id: old-speaker-gossips-with-only-one-of-ours
+    facts: {<<: *half-migrated, configurationstates: {items: [*misses-n3, *hears-n3]}}
+    findings: *split-brain
+  - id: old-speaker-behind-a-firewall
+    facts: {<<: *half-migrated, configurationstates: {items: [{status: {health: {node: n1, state: Up, peers: [{node: n3, state: Down}]}}}]}}
+    findings: *split-brain
+  - id: old-speaker-missed-only-by-a-dead-node
+    facts:
+      <<: *half-migrated
+      configurationstates:
+        items: [*misses-n3, {status: {health: {node: n2, state: Up, peers: [{node: n1, state: Down}, {node: n3, state: GossipOnly}]}}}]
+    findings: [*still-runs, "bad node-health: node n1 is Down"]
+  - id: old-speaker-is-not-ready
+    facts: {<<: *split, pods: {items: [*checked1, *checked2, {<<: *held, status: {}}]}}
+    findings: &no-split-brain [*still-runs, warning layer2-balance]
+  - id: old-speaker-is-terminating
+    facts: {<<: *split, pods: {items: [*checked1, *checked2, {<<: *held, metadata: {name: old, deletionTimestamp: "2026-01-01T00:00:02Z"}}]}}
+    findings: *no-split-brain
+  - id: old-speaker-has-just-restarted
+    facts:
+      <<: *split
+      pods: {items: [*checked1, *checked2, {<<: *held, status: {conditions: [{type: Ready, status: "True", lastTransitionTime: "2025-12-31T23:59:58Z"}]}}]}
+    findings: *no-split-brain
   - id: frr-k8s-left-behind
     facts: &leftover
       daemonsets: {items: [{<<: *speaker, metadata: *of-release}, *kept-frr-k8s]}
