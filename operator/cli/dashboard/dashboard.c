@@ -23,19 +23,14 @@
 #include "operator/cli/model/watch.h"
 #include "operator/cli/output/escape.h"
 #include "operator/cli/output/terminal.h"
-#include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
 #include "operator/cli/why/explain.h"
 #include "operator/install/manifests/embed.h"
-
-/* As in page.js: the Lease's poll interval, plus the time that model/watch.c allows for a reply. */
-#define AGE_MAX (12 * USEC_PER_SEC)
 
 struct dashboard {
 	struct fact_watch *fact_watch;
 	struct serve *server;
 	char token[DASHBOARD_TOKEN_LEN + 1];
-	struct move_history *moves;
 	json_object *last_sent; /* the status last sent to browsers; initially NULL */
 	usec_t lease_read_at;   /* API server time of the last poll of the Lease */
 	usec_t current_at;      /* local wall-clock time at which that reply was seen, or 0 */
@@ -128,12 +123,9 @@ static json_object *build_status(struct dashboard *d)
 		d->lease_read_at = read_at;
 		d->current_at = now;
 	}
-	bool is_current = !problem && now - d->current_at <= AGE_MAX;
-	json_object *out = status_build(f, is_current ? d->moves : NULL);
+	_cleanup_(json_putp) json_object *none = json_new("[]");
+	json_object *out = status_build(f, kube_json_get(d->last_sent, "moves") ?: none);
 
-	if (!is_current)
-		json_set(out, "{'moves':%p}",
-			 json_object_get(kube_json_get(d->last_sent, "moves")));
 	json_set(out, "{'server':%s, 'problem':%s, 'unread':%p, 'ageMs':%p}",
 		 fact_watch_server(d->fact_watch), problem, unread_json(f),
 		 d->current_at ? json_new("%jd", (now - d->current_at) / USEC_PER_MSEC) : NULL);
@@ -208,7 +200,7 @@ static void on_request(struct serve_request *r, void *user)
 
 int cli_dashboard(const struct cli_options *opt)
 {
-	struct dashboard d = {.moves = move_history_new()};
+	struct dashboard d = {0};
 	struct serve_route route = {.method = SERVE_GET, .handle = on_request, .user = &d};
 	struct ev_loop *loop = ev_default_loop(0);
 	struct err err;
@@ -229,7 +221,6 @@ int cli_dashboard(const struct cli_options *opt)
 	}
 	fact_watch_free(d.fact_watch);
 	serve_free(d.server);
-	move_history_free(d.moves);
 	json_object_put(d.last_sent);
 	return rc;
 }

@@ -79,7 +79,8 @@ struct cluster_session {
 
 /* A change of a VIP's layer 2 owner. */
 struct owner_change {
-	const char *from, *why; /* borrowed from the Event */
+	const char *from, *why; /* borrowed from the Event; "" if unknown */
+	usec_t at;              /* wall-clock time; 0 if unknown */
 };
 
 struct cluster {
@@ -316,22 +317,9 @@ const char *cluster_unannounced_ip(struct cluster *cl, const struct cluster_serv
 
 /* Returns whether the Event reports a new layer 2 owner. */
 bool event_is_l2_assignment(json_object *event);
-/*
- * Extracts a VIP's previous owner and the reason for the move from a nodeAssigned Event. Returns
- * false if the Event does not describe a move.
- */
-bool event_get_move(json_object *event, struct owner_change *out);
-/*
- * Reads the Event for the latest move of the Service's VIP to node `to`. Returns false if
- * `service` is NULL, or if no such Event is newer than `since` (wall-clock time) minus MOVE_SLACK.
- */
-bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
-		       struct owner_change *out);
-
-/*
- * Explains why a VIP left node `from` by appending that node's failure, if any, to `why`. Used
- * until the new owner's Event gives the reason.
- */
-void cluster_explain_move(const struct cluster *cl, const char *from, struct buf *why);
+/* Returns the change that a nodeAssigned Event, which may be NULL, has last reported. */
+struct owner_change event_get_move(json_object *event);
+/* Returns the latest move of the Service's VIP to node `to`. Without an Event, all is unknown. */
+struct owner_change cluster_last_move(const struct cluster_service *service, const char *to);
 
 #endif

@@ -15,30 +15,27 @@ bool event_is_l2_assignment(json_object *event)
 	       kube_json_get(json_at(event, "metadata", "annotations"), EVENT_PREVIOUS_NODE);
 }
 
-bool event_get_move(json_object *event, struct owner_change *out)
+struct owner_change event_get_move(json_object *event)
 {
 	json_object *annotations = json_at(event, "metadata", "annotations");
+	struct owner_change move = {kube_json_str(annotations, EVENT_PREVIOUS_NODE),
+				    kube_json_str(annotations, EVENT_CAUSE)};
 
-	out->from = kube_json_str(annotations, EVENT_PREVIOUS_NODE);
-	out->why = kube_json_str(annotations, EVENT_CAUSE);
-	return *out->from;
+	if (!clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &move.at))
+		move.at = 0;
+	return move;
 }
 
-bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
-		       struct owner_change *out)
+struct owner_change cluster_last_move(const struct cluster_service *service, const char *to)
 {
-	/* Event timestamps are truncated to seconds, and Events are written asynchronously. */
-	usec_t at, earliest = since - MOVE_SLACK + 1;
-	json_object *latest = NULL;
+	struct owner_change latest = {"", ""};
 
-	json_for_each (service ? service->events : NULL, event) {
-		if (!event_is_l2_assignment(event) ||
-		    strcmp(json_str_at(event, "source", "host"), to) != 0 ||
-		    !clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &at) ||
-		    at < earliest)
-			continue;
-		latest = event;
-		earliest = at;
+	json_for_each (service->events, event) {
+		struct owner_change move = event_get_move(event);
+
+		if (event_is_l2_assignment(event) && move.at >= latest.at &&
+		    strcmp(json_str_at(event, "source", "host"), to) == 0)
+			latest = move;
 	}
-	return event_get_move(latest, out);
+	return latest;
 }

@@ -372,13 +372,3 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 	}
 	return true;
 }
-
-void cluster_explain_move(const struct cluster *cl, const char *from, struct buf *why)
-{
-	const struct reported_health *rh = cluster_health_node(&cl->health, from);
-
-	if (rh->failed)
-		reported_health_cause(rh, why);
-	else if (rh->name && !cluster_has_speaker(cl, from))
-		buf_printf(why, "the speaker on %s is not Ready", from);
-}

@@ -25,13 +25,11 @@
 #include "metallb/clock.h"
 #include "operator/cli/model/cluster.h"
 
-struct move_history;
-
 /*
- * Returns the status summary, owned by the caller. If `moves` (the history of VIP owner and BGP
- * session changes) is not NULL, updates the history and includes it in the summary as "moves".
+ * Returns the status summary, owned by the caller. Unless `moves` is NULL, the summary has a member
+ * "moves" that continues this list; see status/history.h.
  */
-struct json_object *status_build(const struct facts *f, struct move_history *moves);
+struct json_object *status_build(const struct facts *f, struct json_object *moves);
 /* Returns the Service's entry of "services", owned by the caller. Call checks_run() first. */
 struct json_object *status_service(const struct cluster *cl, const struct cluster_service *service);
 

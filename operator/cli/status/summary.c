@@ -206,7 +206,7 @@ static json_object *announcement_json(const struct cluster *cl,
 	const struct service *svc = service->svc;
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
 	usec_t created = status->obj.meta.created;
-	struct owner_change move;
+	bool is_late = false;
 	json_object *o = json_new("{}");
 	char since[32];
 
@@ -219,11 +219,17 @@ static json_object *announcement_json(const struct cluster *cl,
 		json_set(o, "{'peers':%p, 'peersDown':%p}", peers_json(cl, svc, status, false),
 			 peers_json(cl, svc, status, true));
 	} else {
+		struct owner_change move = cluster_last_move(service, status->node);
+
 		json_set(o, "{'interfaces':%p}", json_strings(&status->interfaces));
-		if (cluster_last_move(service, status->node, created, &move))
+		/* After an API outage, the status object can be much newer than the move. */
+		if (move.at <= created - MOVE_SLACK)
+			is_late = move.at && !cluster_is_recent(cl, created);
+		else if (move.at && *move.from)
 			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
 	}
-	if (!kube_json_get(o, "from") && cluster_status_may_be_recreated(cl, service, status))
+	if (is_late ||
+	    (!kube_json_get(o, "from") && cluster_status_may_be_recreated(cl, service, status)))
 		json_set(o, "{'sinceOrEarlier':true}");
 	return o;
 }
@@ -256,11 +262,11 @@ json_object *status_service(const struct cluster *cl, const struct cluster_servi
 
 /* ---- entry points ---- */
 
-json_object *status_build(const struct facts *f, struct move_history *moves)
+json_object *status_build(const struct facts *f, json_object *moves)
 {
 	json_object *out = json_new("{}"), *services = json_new("[]");
 	struct cluster *cl = cluster_new(f);
-	json_object *findings = checks_run(cl, NULL), *copy = NULL;
+	json_object *findings = checks_run(cl, NULL);
 	json_object *control_plane = control_plane_summary(f);
 	_cleanup_free_ char *leader = lease_holder_pod(f->results[FACT_LEASE].value);
 
@@ -282,12 +288,8 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		json_set(out, "{'controlPlaneOnly':true}");
 	if (control_plane)
 		json_set(out, "{'controlPlane':%p}", control_plane);
-	if (moves) {
-		move_history_update(moves, cl);
-		/* Copy the history, because later updates modify it. */
-		json_object_deep_copy(move_history_list(moves), &copy, NULL);
-		json_set(out, "{'moves':%p}", copy);
-	}
+	if (moves)
+		json_set(out, "{'moves':%p}", move_history_merge(moves, cl));
 	cluster_free(cl);
 	return out;
 }

@@ -164,6 +164,7 @@ def test_suspended_and_restarted_command(lab):
             browser.wait(f"{text_of('notice')}.startsWith('Not up to date since') && document.title.includes('not up to date')")
             command.send_signal(signal.SIGCONT)
             browser.wait(f"{text_of('notice')} === '' && {service_text(key)}.includes('{event['source']['host']}')")
+            lab.wait(lambda: len(moves_of(browser, key)) > 1, 30, "the move in the list")
             assert moves_of(browser, key)[:-1] == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
         with dashboard(lab.cluster.kubeconfig, "--port", str(urllib.parse.urlsplit(url).port)):
             browser.wait(f"{text_of('notice')}.includes('open the new URL')")
@@ -294,7 +295,8 @@ def test_title_of_a_background_tab():
 
 @pytest.mark.parametrize("resource, part, text", [
     ("servicel2statuses", "network", "Announcements could not be read"), ("servicebgpstatuses", "nodes", "Announcements could not be read"),
-    ("configurationstates", "nodes", "unknown"), ("service-events", "timeline", "Earlier moves could not be read"),
+    ("configurationstates", "nodes", "unknown"), ("service-events", "timeline", "Moves could not be read"),
+    ("events", "timeline", "Session changes could not be read"),
 ])
 def test_unread_resource_is_marked(resource, part, text):
     with served_page({**fake_cluster.model(3, 3), "unread": {resource: "forbidden"}}) as (browser, server):

@@ -106,7 +106,6 @@ def test_event_from_another_namespace_is_ignored(lab):
     lab.service("web")
     owner = lab.wait_single_owner(lab.wait_addresses("web")[0])
     wait_output(lab, ["status"], 0, f"{lab.namespace}/web ", f" {owner.name} ")
-    # The dashboard reads earlier moves from the Events only when it starts, and the speaker delays its Event by 0.5 s.
     lab.wait_event("web", "nodeAssigned")
     later = time.strftime("%FT%T", time.gmtime(time.time() + 3600))
     tenant = Lab(lab.cluster)

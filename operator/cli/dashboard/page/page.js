@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Receives the cluster status as server-sent events and renders it on every change.
 import { byId, count, element, findingRows, patch, timeText } from "./dom.js";
-import { bestMatch, draw, drawLinks, nextService } from "./topology.js";
+import { bestMatch, draw, drawLinks, isBroken, nextService } from "./topology.js";
 import { drawDetails, reload } from "./details.js";
 import { drawMoves } from "./moves.js";
 
-const AGE_MAX_MS = 12000; // as in dashboard.c
+const AGE_MAX_MS = 12000; // the Lease's poll interval, plus the time that model/watch.c allows for a reply
 const emptyStatus = () => ({ services: new Map(), findings: [], nodes: [], peers: [], pools: [], unread: {}, ageMs: 0, known: false });
 let status = emptyStatus(); // see dashboard.c
 let currentAt = null; // when the status was last known to be current, by this browser's clock

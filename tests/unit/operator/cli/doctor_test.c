@@ -622,149 +622,201 @@ static void test_message_cannot_pose_as_remedy(void **state)
 
 /* ---- history of VIP moves ---- */
 
-/* Sets the node that announces Service a/web, or none if `node` is empty. */
-static void set_owner(struct facts *f, const char *node)
+/* Sets the node that announces Service a/web since `time`. */
+static void set_owner(struct facts *f, const char *node, const char *time)
 {
-	_cleanup_free_ char *item = xasprintf(
-		"{\"items\":[{\"metadata\":{\"name\":\"x\",\"namespace\":\"ns\"},\"status\":"
-		"{\"node\":\"%s\",\"serviceName\":\"web\",\"serviceNamespace\":\"a\"}}]}",
-		node);
+	_cleanup_free_ char *created = xasprintf("2025-12-31T%sZ", time);
 	struct fact_result *res = &f->results[FACT_L2STATUSES];
 
 	json_object_put(res->value);
-	res->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
+	res->value =
+		json_new("{'items':[{'metadata':{'name':'x', 'creationTimestamp':%s}, "
+			 "'status':{'node':%s, 'serviceName':'web', 'serviceNamespace':'a'}}]}",
+			 created, node);
 }
 
-/* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
-static void set_event(struct facts *f, const char *node, const char *from, const char *why)
+/* Writes an Event as the API server would, with a new resourceVersion. */
+static void repeat_event(json_object *event, const char *time)
 {
-	_cleanup_free_ char *item = xasprintf(
-		"{'items':[{'reason':'nodeAssigned','source':{'host':'%s'},"
-		"'involvedObject':{'namespace':'a','name':'web'},"
-		"'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'namespace':'a','annotations':"
-		"{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
-		node, from, why);
-	struct fact_result *res = &f->results[FACT_SERVICE_EVENTS];
+	static int version = 95;
+	_cleanup_free_ char *at = xasprintf("2025-12-31T%sZ", time);
+	_cleanup_free_ char *text = xasprintf("%d", ++version);
 
-	json_object_put(res->value);
-	res->value = json_tokener_parse(item);
-	assert_non_null(res->value);
+	json_set(kube_json_get(event, "metadata"), "{'resourceVersion':%s}", text);
+	json_set(event, "{'lastTimestamp':%s}", at);
+	if (!kube_json_get(event, "firstTimestamp"))
+		json_set(event, "{'firstTimestamp':%s}", at);
 }
 
-/* Checks the number of recorded moves and the text of the last one. */
-static void expect_move(struct facts *f, struct move_history *m, size_t n, const char *text)
+static json_object *add_event(struct facts *f, enum fact fact, const char *reason, const char *node,
+			      const char *time)
 {
-	json_object *status = status_build(f, m), *list = kube_json_get(status, "moves");
-	json_object *last = n ? json_object_array_get_idx(list, n - 1) : NULL;
-	_cleanup_free_ char *got = xasprintf("%s > %s: %s", kube_json_str(last, "from"),
-					     kube_json_str(last, "to"), kube_json_str(last, "why"));
+	bool is_service = fact == FACT_SERVICE_EVENTS;
+	const char *ns = is_service ? "a" : "ns";
+	json_object *event =
+		json_append(kube_json_get(f->results[fact].value, "items"),
+			    "{'metadata':{'namespace':%s}, 'reason':%s, 'source':{'host':%s}, "
+			    "'involvedObject':{'namespace':%s, 'name':%s}}",
+			    ns, reason, node, ns, is_service ? "web" : "tor");
 
-	assert_int_equal(json_object_array_length(list), n);
-	if (n)
-		assert_string_equal(got, text);
-	json_object_put(status);
+	repeat_event(event, time);
+	return event;
 }
 
-static void test_moves(void **state)
+static void annotate(json_object *event, const char *from, const char *why)
 {
-	json_object *doc = read_cases("status_cases.yaml");
-	json_object *base = kube_json_get(doc, "base");
-	struct facts f = read_facts(base, NULL);
-	struct move_history *m = move_history_new(), *later;
-	usec_t start_time = f.now;
-
-	(void)state;
-	expect_move(&f, m, 0, "");
-	set_owner(&f, ""); /* A brief gap between two owners is not a move. */
-	expect_move(&f, m, 0, "");
-	set_owner(&f, "n2");
-	expect_move(&f, m, 1, "n1 > n2: ");
-	expect_move(&f, m, 1, "n1 > n2: ");
-	set_owner(&f, "n1");
-	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "n3", "of another move");
-	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "n2", "it did not answer for 602 ms");
-	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
-	set_owner(&f, "");
-	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
-	f.now = start_time + 2 * USEC_PER_SEC;
-	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
-	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
-	set_owner(&f, "n1");
-	expect_move(&f, m, 4, " > n1: ");
-	/* A dashboard opened later reconstructs the move from the Event. */
-	later = move_history_new();
-	expect_move(&f, later, 1, "n2 > n1: it did not answer for 602 ms");
-	move_history_free(later);
-	/* Not so from an Event in another namespace. */
-	json_set(kube_json_get(json_item(f.results[FACT_SERVICE_EVENTS].value, 0), "metadata"),
-		 "{'namespace':'tenant'}");
-	later = move_history_new();
-	expect_move(&f, later, 0, "");
-	move_history_free(later);
-	move_history_free(m);
-	facts_fini(&f);
-	json_object_put(doc);
+	json_set(kube_json_get(event, "metadata"),
+		 "{'annotations':{'metallb.io/previous-node':%s, 'metallb.io/cause':%s}}", from,
+		 why);
 }
 
-/* Returns the fact's value, and leaves a read error in its place. */
-static json_object *make_unread(struct facts *f, enum fact fact)
+static json_object *add_move(struct facts *f, const char *time, const char *from, const char *to)
 {
-	json_object *value = f->results[fact].value;
+	json_object *event = add_event(f, FACT_SERVICE_EVENTS, "nodeAssigned", to, time);
 
-	f->results[fact] = (struct fact_result){.error = xstrdup("not synced yet")};
-	return value;
+	annotate(event, from, *from ? "silent" : "");
+	return event;
 }
 
-/* The history is the same, whichever list arrives after the others. */
-static void test_late_list_invents_no_move(void **state)
+/* Adds the Event of a session that is down because of `error`, or up if that is NULL. */
+static json_object *add_session(struct facts *f, const char *time, const char *node,
+				const char *error)
 {
-	static const enum fact late[] = {FACT_SERVICES, FACT_L2STATUSES, FACT_SERVICE_EVENTS};
-	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	json_object *event =
+		add_event(f, FACT_EVENTS, error ? "BGPSessionDown" : "BGPSessionUp", node, time);
+	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", node, error ?: "established");
 
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(late); i++) {
-		_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
-		struct move_history *m = move_history_new();
+	json_set(event, "{'message':%s}", message);
+	return event;
+}
 
-		set_event(&f, "n1", "n2", "no reply");
-		json_object *value = make_unread(&f, late[i]);
+/* Updates the history in *moves, which is NULL for a new dashboard. */
+static void update_moves(const struct facts *f, json_object **moves)
+{
+	_cleanup_(json_putp) json_object *known = *moves ?: json_new("[]");
+	_cleanup_(json_putp) json_object *status = status_build(f, known);
+	_cleanup_(json_putp) json_object *again = status_build(f, kube_json_get(status, "moves"));
 
-		json_object_put(status_build(&f, m));
-		free(f.results[late[i]].error);
-		f.results[late[i]] = (struct fact_result){.value = value};
-		expect_move(&f, m, 1, "n2 > n1: no reply");
-		set_owner(&f, "n2");
-		expect_move(&f, m, 2, "n1 > n2: ");
-		move_history_free(m);
+	*moves = json_object_get(kube_json_get(status, "moves"));
+	assert_true(json_object_equal(*moves, kube_json_get(again, "moves")));
+}
+
+static void expect_moves(const struct facts *f, json_object **moves, const char *expected)
+{
+	_cleanup_(buf_fini) struct buf got = {0};
+
+	update_moves(f, moves);
+	json_for_each (*moves, o) {
+		buf_printf(&got, "%.8s ", kube_json_str(o, "at") + strlen("2025-12-31T"));
+		if (kube_json_get(o, "peer"))
+			buf_printf(&got, "%s %s", kube_json_str(o, "node"),
+				   json_flag(o, "up") ? "up" : "down");
+		else
+			buf_printf(&got, "%s>%s", kube_json_str(o, "from"), kube_json_str(o, "to"));
+		buf_printf(&got, "(%s) ", kube_json_str(o, "why"));
 	}
+	assert_string_equal(buf_str(&got), expected);
 }
 
-/* A move during a pause gets the time of its Event. Without an Event, its time is a bound. */
-static void test_move_during_a_pause(void **state)
+static void test_moves(void **)
 {
 	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
 	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
-	struct move_history *m = move_history_new();
-	json_object *list = move_history_list(m);
+	_cleanup_(json_putp) json_object *moves = NULL, *later = NULL;
+	const char *all = "23:00:00 >n1() 23:10:00 n1>n2(silent) 23:20:00 n2>n1(again) ";
 
-	(void)state;
-	f.now -= 60 * USEC_PER_SEC;
-	expect_move(&f, m, 0, "");
-	set_owner(&f, "n2");
-	set_event(&f, "n2", "n1", "no reply");
-	for (int i = 0; i < 2; i++) {
-		f.now += 120 * USEC_PER_SEC;
-		expect_move(&f, m, 1, "n1 > n2: no reply");
+	expect_moves(&f, &moves, "");
+	set_owner(&f, "n2", "23:59:00"); /* A status object is no report of a move. */
+	expect_moves(&f, &moves, "");
+	add_move(&f, "23:10:00", "n1", "n2");
+	expect_moves(&f, &moves, "23:10:00 n1>n2(silent) ");
+	json_object *late = add_move(&f, "23:00:00", "", "n1");
+
+	expect_moves(&f, &moves, "23:00:00 >n1() 23:10:00 n1>n2(silent) ");
+	repeat_event(late, "23:20:00");
+	annotate(late, "n2", "again");
+	expect_moves(&f, &moves, all);
+	expect_moves(&f, &later, all);
+	json_set(f.results[FACT_SERVICE_EVENTS].value, "{'items':[]}"); /* The Events expire. */
+	expect_moves(&f, &moves, all);
+}
+
+static void test_events_that_are_no_moves(void **)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml"), *moves = NULL;
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+
+	add_event(&f, FACT_SERVICE_EVENTS, "nodeAssigned", "n1", "23:00:00"); /* BGP */
+	add_event(&f, FACT_SERVICE_EVENTS, "BGPSessionUp", "n1", "23:00:00");
+	add_event(&f, FACT_EVENTS, "BFDSessionDown", "n1", "23:00:00");
+	add_move(&f, "no time", "n1", "n2");
+	json_set(kube_json_get(add_move(&f, "23:00:00", "n1", "n2"), "metadata"),
+		 "{'namespace':'tenant'}");
+	json_set(add_move(&f, "no time", "n1", "n2"), "{'lastTimestamp':'2030-01-01T00:00:00Z'}");
+	expect_moves(&f, &moves, "");
+}
+
+static void test_session_changes(void **)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	_cleanup_(json_putp) json_object *moves = NULL, *later = NULL;
+	const char *down = "23:00:00 n1 up() 23:01:00 n1 down(closed) 23:02:00 n2 down(refused) ";
+	_cleanup_free_ char *all = xasprintf("%s23:09:00 n1 up() 23:09:00 n1 down(closed) ", down);
+	json_object *up = add_session(&f, "23:00:00", "n1", NULL);
+	json_object *closed = add_session(&f, "23:01:00", "n1", "closed");
+	json_object *refused = add_session(&f, "23:01:05", "n1", "refused");
+
+	/* Further failed attempts are no changes. */
+	repeat_event(add_session(&f, "23:02:00", "n2", "refused"), "23:08:00");
+	expect_moves(&f, &moves, down);
+	repeat_event(refused, "23:09:00");
+	expect_moves(&f, &moves, down);
+	/* Within a second, the order is that of the writes. */
+	repeat_event(up, "23:09:00");
+	repeat_event(closed, "23:09:00");
+	expect_moves(&f, &moves, all);
+	expect_moves(&f, &later, all);
+	repeat_event(closed, "23:10:00");
+	expect_moves(&f, &moves, all);
+}
+
+static void test_oldest_moves_are_dropped(void **)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml"), *moves = NULL;
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+
+	for (int i = 0; i < 2 * MOVES_MAX; i++) {
+		_cleanup_free_ char *node = xasprintf("n%d", i);
+
+		repeat_event(add_move(&f, "23:10:00", "n0", node),
+			     i < 10 ? "23:20:00" : "23:10:00");
 	}
-	assert_string_equal(kube_json_str(json_item(list, 0), "at"), "2026-01-01T00:00:00.000000Z");
-	assert_false(json_flag(json_item(list, 0), "atOrEarlier"));
-	f.now += 120 * USEC_PER_SEC;
-	set_owner(&f, "n1");
-	expect_move(&f, m, 2, "n2 > n1: ");
-	assert_true(json_flag(json_item(list, 1), "atOrEarlier"));
-	move_history_free(m);
+	update_moves(&f, &moves);
+	assert_int_equal(json_count(moves), MOVES_MAX);
+	assert_string_equal(kube_json_str(json_item(moves, MOVES_MAX - 1), "to"), "n9");
+}
+
+/* A status object that was written long after the Event gives only a bound for the move. */
+static void test_late_status_object(void **)
+{
+	static const struct {
+		const char *created, *from;
+		bool is_bound;
+	} cases[] = {{"23:10:01", "n1", false}, {"23:11:00", "", true}, {"23:59:59", "", false}};
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+
+	add_move(&f, "23:10:00", "n1", "n2");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		set_owner(&f, "n2", cases[i].created);
+		_cleanup_(json_putp) json_object *status = status_build(&f, NULL);
+		json_object *service = json_item(kube_json_get(status, "services"), 0);
+		json_object *by = json_item(kube_json_get(service, "announcedBy"), 0);
+
+		assert_string_equal(kube_json_str(by, "from"), cases[i].from);
+		assert_int_equal(json_flag(by, "sinceOrEarlier"), cases[i].is_bound);
+	}
 }
 
 /* The dashboard calls a session up only if it is reported as established. */
@@ -774,19 +826,18 @@ static void test_unreported_session_is_not_up(void **state)
 	_cleanup_(facts_fini) struct facts f =
 		read_facts(kube_json_get(doc, "base"), json_find(kube_json_get(doc, "cases"), "id",
 								 "frr-k8s-sessions-are-down"));
-	struct move_history *m = move_history_new();
+	_cleanup_(json_putp) json_object *moves = NULL;
 
 	(void)state;
-	json_object_put(status_build(&f, m));
+	update_moves(&f, &moves);
 	json_set(f.results[FACT_FRR_SESSIONS].value, "{'items':[]}");
-	_cleanup_(json_putp) json_object *status = status_build(&f, m);
+	_cleanup_(json_putp) json_object *status = status_build(&f, moves);
 	json_object *peer = json_item(kube_json_get(status, "peers"), 0);
 
 	assert_string_equal(json_object_to_json_string_ext(kube_json_get(peer, "sessions"), 0),
 			    "[{\"node\":\"n1\",\"up\":null},{\"node\":\"n2\",\"up\":null}]");
 	json_for_each (kube_json_get(status, "moves"), move)
 		assert_false(json_flag(move, "up"));
-	move_history_free(m);
 }
 
 #define MANY_SERVICES 1000
@@ -1059,8 +1110,10 @@ int main(void)
 		cmocka_unit_test(test_no_injection_into_remedies),
 		cmocka_unit_test(test_message_cannot_pose_as_remedy),
 		cmocka_unit_test(test_moves),
-		cmocka_unit_test(test_late_list_invents_no_move),
-		cmocka_unit_test(test_move_during_a_pause),
+		cmocka_unit_test(test_events_that_are_no_moves),
+		cmocka_unit_test(test_session_changes),
+		cmocka_unit_test(test_oldest_moves_are_dropped),
+		cmocka_unit_test(test_late_status_object),
 		cmocka_unit_test(test_unreported_session_is_not_up),
 		cmocka_unit_test(test_rebalance),
 		cmocka_unit_test(test_rbac_permissions),
