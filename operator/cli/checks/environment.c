@@ -101,7 +101,8 @@ static void report_replying_node(struct checker *ck, const char *node, const cha
 				 const struct fix *fix)
 {
 	check_report_on(
-		ck, ABOUT(.service = service, .node = node, .label = node), BAD, NULL,
+		ck, ABOUT(.service = service, .node = node, .label = node, .layer2 = true), BAD,
+		NULL,
 		"IPVS without strictARP on {}: the kernel replies to ARP requests for every VIP");
 	check_set_fix(ck, fix);
 }
@@ -172,7 +173,7 @@ static void check_without_strict_arp(struct checker *ck)
 
 		if (rh->report || rh->replacing || rh->starting)
 			continue;
-		check_report_on(ck, ABOUT(.node = node, .label = node), WARN, NULL,
+		check_report_on(ck, ABOUT(.node = node, .label = node, .layer2 = true), WARN, NULL,
 				"mode ipvs without strictARP: {} may reply to ARP requests for "
 				"every VIP, and no speaker checks that");
 		check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
@@ -402,7 +403,7 @@ void check_layer2_balance(struct checker *ck)
 
 		if (!reported_health_get(rh, "imbalance"))
 			continue;
-		check_report_on(ck, ABOUT(.node = rh->name), WARN,
+		check_report_on(ck, ABOUT(.node = rh->name, .layer2 = true), WARN,
 				"rebalance the VIPs; moving a VIP drops its open connections",
 				"node %s has %lld layer 2 VIPs, but its fair share is %lld",
 				rh->name, (long long)json_int_at(rh->report, "imbalance", "vips"),

@@ -2,6 +2,7 @@
 #include "operator/cli/checks/findings.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -36,7 +37,8 @@ struct finding *check_report_on(struct checker *ck, struct finding_subject about
 		.command = "",
 		.severity = severity,
 		.about = {copy(ck, about.service), copy(ck, about.pool), copy(ck, about.peer),
-			  copy(ck, about.node), copy(ck, about.label), about.outage},
+			  copy(ck, about.node), copy(ck, about.label), about.outage, about.layer2,
+			  about.bgp},
 	};
 	return &ck->findings[ck->n_findings++];
 }
@@ -103,23 +105,44 @@ void check_drop_repeated(struct checker *ck, const char *earlier)
 
 /* ---- the findings about one Service ---- */
 
-/* The names of the objects on which a Service depends. */
-struct scope {
-	struct table pools, peers, nodes;
-	struct table serving; /* the nodes to which the network sends its traffic */
-	bool all_peers, announced;
+/* An advertisement that selects a Service. */
+struct path {
+	const struct strs *nodes;
+	const struct strs *peers; /* NULL for layer 2; empty for all peers */
 };
+
+/* The objects on which a Service depends. The tables are sets of names. */
+struct scope {
+	const struct cluster *cl;
+	const struct service *svc; /* NULL if we do not manage the Service */
+	struct path *paths;
+	size_t n_paths, cap_paths;
+	struct table pools, pod_nodes;
+	struct table layer2_nodes, bgp_nodes, peers; /* from the announcements */
+	struct table serving; /* the nodes to which the network sends its traffic */
+	bool announced, has_pool;
+};
+
+static void scope_add_path(struct scope *scope, const struct selectors *services, struct path path)
+{
+	if (services->n > 0 && !selectors_match_any(services, &scope->svc->obj.meta.labels))
+		return;
+	ARRAY_GROW(scope->paths, scope->n_paths, scope->cap_paths);
+	scope->paths[scope->n_paths++] = path;
+}
 
 static void scope_add_pool(struct scope *scope, const struct config_pool *pool)
 {
+	if (!pool)
+		return;
+	scope->has_pool = true;
 	table_set(&scope->pools, pool->name, scope);
-	for (size_t i = 0; i < pool->n_bgpadvs; i++) {
-		const struct strs *peers = &pool->bgpadvs[i]->peers;
-
-		scope->all_peers |= peers->n == 0;
-		for (size_t k = 0; k < peers->n; k++)
-			table_set(&scope->peers, peers->items[k], scope);
-	}
+	for (size_t i = 0; i < pool->n_l2advs; i++)
+		scope_add_path(scope, &pool->l2advs[i]->service_selectors,
+			       (struct path){&pool->l2advs[i]->nodes});
+	for (size_t i = 0; i < pool->n_bgpadvs; i++)
+		scope_add_path(scope, &pool->bgpadvs[i]->service_selectors,
+			       (struct path){&pool->bgpadvs[i]->nodes, &pool->bgpadvs[i]->peers});
 }
 
 /* An isolated node cannot delete its status objects, so it counts only if no other node is left. */
@@ -140,38 +163,113 @@ static void scope_init(struct scope *scope, const struct cluster *cl,
 {
 	struct ip ip;
 
+	scope->cl = cl;
+	scope->svc = service->svc;
 	/* An invalid pool is not in the configuration, so the annotations must name it. */
 	table_set(&scope->pools, request_annotation(service->svc, ANNOTATION_POOL), scope);
 	table_set(&scope->pools, request_annotation(service->svc, ANNOTATION_FROM_POOL), scope);
 	for (size_t i = 0; i < service->svc->ingress.n; i++)
-		if (ip_parse(service->svc->ingress.items[i], &ip) &&
-		    config_pool_of(cl->config, &ip))
-			scope_add_pool(scope, config_pool_of(cl->config, &ip));
+		if (ip_parse(service->svc->ingress.items[i], &ip))
+			scope_add_pool(scope, config_pool_of_vip(cl->config, service->svc, &ip));
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
-		table_set(&scope->nodes, status->node, scope);
+		table_set(status->obj.kind == API_SERVICEL2STATUS ? &scope->layer2_nodes
+								  : &scope->bgp_nodes,
+			  status->node, scope);
 		for (size_t k = 0; k < status->peers.n; k++)
 			table_set(&scope->peers, status->peers.items[k], scope);
 	}
 	scope->announced = cluster_is_served(service);
+	scope->has_pool |= service->n_announcements > 0;
 	scope_add_serving(scope, cl, service, false);
 	if (table_count(&scope->serving) == 0)
 		scope_add_serving(scope, cl, service, true);
-	/* The failure of its pods' nodes may be why no node announces the Service. */
-	for (size_t i = 0; service->state == SERVICE_STATE_UNANNOUNCED && i < service->n_slices;
-	     i++)
+	for (size_t i = 0; i < service->n_slices; i++)
 		slice_for_each (service->slices[i], ep)
-			if (cluster_health_node(&cl->health, ep.node_name)->failed)
-				table_set(&scope->nodes, ep.node_name, scope);
+			table_set(&scope->pod_nodes, ep.node_name, scope);
 }
 
 static void scope_fini(struct scope *scope)
 {
+	free(scope->paths);
 	table_fini(&scope->pools);
+	table_fini(&scope->pod_nodes);
+	table_fini(&scope->layer2_nodes);
+	table_fini(&scope->bgp_nodes);
 	table_fini(&scope->peers);
-	table_fini(&scope->nodes);
 	table_fini(&scope->serving);
+}
+
+static bool concerns_protocol(const struct finding_subject *a, bool is_bgp)
+{
+	return is_bgp ? !a->layer2 : !a->bgp && !a->peer;
+}
+
+/* Like table_find(), but a NULL name matches any entry. */
+static bool has_name(const struct table *names, const char *name)
+{
+	return name ? table_find(names, name) != NULL : table_count(names) > 0;
+}
+
+/* Returns whether the Service is announced with the finding's protocol, node and peer. */
+static bool scope_uses(const struct scope *scope, const struct finding_subject *a)
+{
+	return (concerns_protocol(a, false) && has_name(&scope->layer2_nodes, a->node)) ||
+	       (concerns_protocol(a, true) && has_name(&scope->bgp_nodes, a->node) &&
+		(!a->peer || table_find(&scope->peers, a->peer)));
+}
+
+/* Returns whether the configuration lets the Service use the finding's protocol, node and peer. */
+static bool scope_may_use(const struct scope *scope, const struct finding_subject *a)
+{
+	for (size_t i = 0; i < scope->n_paths; i++) {
+		const struct path *p = &scope->paths[i];
+
+		if (!concerns_protocol(a, p->peers != NULL) ||
+		    (a->peer && p->peers->n > 0 && !strs_contains(p->peers, a->peer)))
+			continue;
+		/* Any node can disturb ARP and NDP, but only an owner can drop the traffic. */
+		if (!a->node || (a->layer2 && !a->outage))
+			return true;
+		if (service_is_local(scope->svc) && !table_find(&scope->pod_nodes, a->node))
+			return false;
+		/* Without the Node, its labels are unknown. */
+		if (strs_bsearch(p->nodes, a->node) ||
+		    !table_find(&scope->cl->node_by_name, a->node))
+			return true;
+	}
+	return false;
+}
+
+/* Returns false if the BGPPeer's address family matches no VIP of the Service. */
+static bool scope_fits_peer(const struct scope *scope, const char *name)
+{
+	const struct config_peer *peer = config_find_peer(scope->cl->config, name);
+	struct ip ip;
+
+	for (size_t i = 0; peer && i < scope->svc->ingress.n; i++)
+		if (ip_parse(scope->svc->ingress.items[i], &ip) &&
+		    config_peer_has_family(peer, &ip))
+			return true;
+	return !peer;
+}
+
+/* Returns whether a finding that names no Service can affect the Service or its redundancy. */
+static bool scope_is_affected(const struct scope *scope, const struct finding_subject *a)
+{
+	bool has_protocol = a->peer || a->layer2 || a->bgp;
+
+	/* Any pool could serve a Service that has none. */
+	if (a->pool && scope->has_pool && !table_find(&scope->pools, a->pool))
+		return false;
+	if (a->peer && scope->announced && !scope_fits_peer(scope, a->peer))
+		return false;
+	/* An invalid advertisement may be the one that an unannounced Service lacks. */
+	if (!a->node && !a->peer && (!has_protocol || !scope->announced))
+		return true;
+	return scope_uses(scope, a) || scope_may_use(scope, a) ||
+	       (!has_protocol && table_find(&scope->pod_nodes, a->node));
 }
 
 /*
@@ -182,23 +280,25 @@ static enum severity severity_for(const struct finding *f, const char *key,
 				  const struct scope *scope)
 {
 	const struct finding_subject *a = &f->about;
-	bool pool_related = a->pool && table_find(&scope->pools, a->pool);
-	bool peer_related = a->peer && (scope->all_peers || table_find(&scope->peers, a->peer));
-	bool node_related = a->node && table_find(&scope->nodes, a->node);
-	bool all_related = !a->service && (!a->pool || pool_related) &&
-			   (!a->peer || peer_related) && (!a->node || node_related);
-	/* Any pool could serve a Service that has no announcement to tell us its pool. */
-	bool elsewhere = a->service || a->peer || (a->pool && table_count(&scope->nodes) > 0);
 
-	if (a->service && strcmp(a->service, key) == 0)
-		return a->outage ? BAD : f->severity;
-	if (!a->service && !a->pool && !a->peer && !a->node && f->severity == UNKNOWN)
+	if (a->service)
+		return strcmp(a->service, key) != 0 ? HIDDEN : a->outage ? BAD : f->severity;
+	if (!scope_is_affected(scope, a))
+		return HIDDEN;
+	bool pool_related = a->pool && table_find(&scope->pools, a->pool);
+	/* The failure of its pods' nodes may be why no node announces the Service. */
+	bool node_related =
+		a->node && (scope_uses(scope, a) ||
+			    (!scope->announced && table_find(&scope->pod_nodes, a->node) &&
+			     cluster_health_node(&scope->cl->health, a->node)->failed));
+
+	if (!a->pool && !a->peer && !a->node && f->severity == UNKNOWN)
 		return UNKNOWN;
-	if (!pool_related && !peer_related && !node_related)
-		return f->severity == BAD && !elsewhere ? WARN : HIDDEN;
+	if (!pool_related && !a->peer && !node_related)
+		return f->severity == BAD ? WARN : HIDDEN;
 	if (f->severity != BAD)
 		return f->severity;
-	if (!all_related)
+	if ((a->pool && !pool_related) || (a->node && !node_related))
 		return WARN;
 	if (!scope->announced)
 		return BAD; /* a likely cause */
@@ -220,18 +320,13 @@ static enum severity worst_of(struct multimap_list findings, const char *key,
 
 void findings_mark_services(const struct checker *ck)
 {
-	/* A finding that names only a Service concerns no other. The rest are under "". */
+	/* A finding that names a Service concerns no other. The rest are under "". */
 	_cleanup_(multimap_fini) struct multimap by_service = {0};
 
-	for (size_t i = 0; i < ck->n_findings; i++) {
-		const struct finding_subject *a = &ck->findings[i].about;
-
+	for (size_t i = 0; i < ck->n_findings; i++)
 		if (ck->findings[i].severity <= WARN)
-			multimap_add(&by_service,
-				     a->service && !a->pool && !a->peer && !a->node ? a->service
-										    : "",
+			multimap_add(&by_service, ck->findings[i].about.service ?: "",
 				     &ck->findings[i]);
-	}
 	for (size_t i = 0; i < ck->cluster->n_services; i++) {
 		struct cluster_service *service = &ck->cluster->services[i];
 		_cleanup_(scope_fini) struct scope scope = {0};

@@ -32,6 +32,7 @@ struct finding_subject {
 	 * objects.
 	 */
 	bool outage;
+	bool layer2, bgp; /* It concerns only this protocol. `peer` implies `bgp`. */
 };
 #define ABOUT(...) ((struct finding_subject){__VA_ARGS__})
 

@@ -469,7 +469,7 @@ void check_sessions(struct checker *ck)
 
 /*
  * Returns the object of a configuration error, or else the node that reports the error. An invalid
- * advertisement or profile may concern any Service.
+ * advertisement or profile may concern any Service of its protocol.
  */
 static struct finding_subject about_object(const char *kind, const char *name, const char *node)
 {
@@ -479,7 +479,11 @@ static struct finding_subject about_object(const char *kind, const char *name, c
 		return ABOUT(.pool = name);
 	if (strcmp(kind, "BGPPeer") == 0)
 		return ABOUT(.peer = name);
-	return api_kind_find("metallb.io/v1beta1", kind, &other) ? ABOUT(0) : ABOUT(.node = node);
+	if (!api_kind_find("metallb.io/v1beta1", kind, &other))
+		return ABOUT(.node = node);
+	return ABOUT(.layer2 = other == API_L2ADVERTISEMENT, .bgp = other == API_BGPADVERTISEMENT ||
+								    other == API_BFDPROFILE ||
+								    other == API_COMMUNITY);
 }
 
 static void report_config_error(struct checker *ck, json_object *state, json_object *error)
@@ -504,7 +508,7 @@ static void report_send_failure(struct checker *ck, json_object *error)
 {
 	const char *node = kube_json_str(error, "name");
 
-	check_report_on(ck, ABOUT(.node = node, .label = node, .outage = true), BAD,
+	check_report_on(ck, ABOUT(.node = node, .label = node, .outage = true, .layer2 = true), BAD,
 			"check the interface's egress filters (tc, nftables) and its driver; the "
 			"VIPs do not move by themselves",
 			"{} %s", kube_json_str(error, "message"));

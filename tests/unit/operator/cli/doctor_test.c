@@ -287,6 +287,8 @@ static bool concerns(json_object *finding, const struct cluster *cl,
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
+		if (status->obj.kind == API_SERVICEL2STATUS && json_at(finding, "objects", "peers"))
+			continue;
 		found |= is_about(finding, "nodes", "", status->node);
 		for (size_t k = 0; k < status->peers.n; k++)
 			found |= is_about(finding, "peers", "BGPPeer ", status->peers.items[k]);
@@ -320,7 +322,8 @@ static size_t check_why_is_complete(struct cluster *cl, const struct cluster_ser
 
 /*
  * In each case of both tables, `why` shows every finding about a Service, its pool, its peers or
- * its announcing nodes. Where the doctor's cases have no Service, they get an announced one.
+ * its announcing nodes, unless the case is about a fault that leaves the Service `unaffected`.
+ * Where the doctor's cases have no Service, they get an announced one.
  */
 static void test_why_lacks_no_finding(void **state)
 {
@@ -340,6 +343,8 @@ static void test_why_lacks_no_finding(void **state)
 		json_object *doc = i ? doctor : status;
 
 		json_for_each (kube_json_get(doc, "cases"), row) {
+			if (json_flag(row, "unaffected"))
+				continue;
 			_cleanup_(facts_fini) struct facts f =
 				read_facts(kube_json_get(doc, "base"), row);
 

@@ -1240,6 +1240,7 @@ cases:
           - status: {health: {node: n2, state: Up}}
     why: ["warning link-down-routes: interface eth1 of n1 has no carrier"]
   - id: dead-link-to-the-subnet-of-another-service
+    unaffected: true
     exit: 1
     facts:
       services: {items: [*web, {<<: *web, metadata: {name: dmz, namespace: a}, status: {loadBalancer: {ingress: [{ip: 198.51.100.9}]}}}]}
@@ -1247,7 +1248,7 @@ cases:
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, subnets: [198.51.100.0/29, 198.51.100.8/29],
                                    linkDownRoutes: [{destination: 198.51.100.8/29, interface: eth1, alternative: eth2}]}}}]
-    why: ["warning link-down-routes: interface eth1 of n1 has no carrier"]
+    why: []
   - id: owner-has-too-many-vips
     exit: 0
     facts:
@@ -1604,9 +1605,10 @@ cases:
         items:
           - metadata: {name: speaker-n1}
             status: {result: Invalid, health: {node: n1, state: Up},
-                     errors: [{kind: BGPPeer, name: b, message: bad}, {kind: BGPAdvertisement, name: c, message: bad}, {message: cannot open a socket}]}
+                     errors: [{kind: BGPPeer, name: b, message: bad}, {kind: BGPAdvertisement, name: c, message: bad},
+                              {kind: L2Advertisement, name: d, message: bad}, {kind: BFDProfile, name: e, message: bad}, {message: cannot open a socket}]}
     why:
-      - "warning configuration: speaker-n1 reports: BGPAdvertisement c: bad"
+      - "warning configuration: speaker-n1 reports: L2Advertisement d: bad"
       - "warning configuration: speaker-n1 reports: cannot open a socket"
   - id: only-pod-on-a-dead-node-beside-an-excluded-node
     exit: 1
@@ -1669,6 +1671,90 @@ cases:
       bgpadvertisements:
         items: [{metadata: {name: a, namespace: ns}, spec: {peers: [other]}}, {metadata: {name: b, namespace: ns}, spec: {peers: [tor]}}]
     why: ["warning bgp-sessions: BGPPeer tor: session down on n3"]
+
+  # A finding marks only the Services that it affects.
+  - id: session-down-beside-a-layer2-service
+    exit: 1
+    facts: &layer2-beside-bgp
+      bgppeers: {items: [*graceful]}
+      bgpsessions: {items: [*n1-session-down, *n2-session-up]}
+    why: []
+  - id: session-down-for-an-advertisement-of-another-pool
+    exit: 1
+    facts: {<<: *layer2-beside-bgp, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {ipAddressPools: [q]}}]}}
+    why: []
+  - id: session-down-for-an-advertisement-of-other-services
+    exit: 1
+    facts: {<<: *layer2-beside-bgp, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {serviceSelectors: [{matchLabels: {a: b}}]}}]}}
+    why: []
+  - id: session-down-for-an-advertisement-of-other-nodes
+    exit: 1
+    facts: {<<: *layer2-beside-bgp, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {a: b}}]}}]}}
+    why: []
+  - id: session-down-for-an-advertisement-to-other-peers
+    exit: 1
+    facts: {<<: *layer2-beside-bgp, bgpadvertisements: {items: [{metadata: {name: b, namespace: ns}, spec: {peers: [other]}}]}}
+    why: []
+  - id: session-down-for-an-advertisement-that-is-only-in-the-speakers
+    exit: 1
+    facts: {<<: *layer2-beside-bgp, servicebgpstatuses: *routes}
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n1"]
+  - id: session-of-the-other-family-down
+    unaffected: true
+    exit: 1
+    facts:
+      <<: *one-session-down
+      bgppeers: {items: [*graceful, {metadata: {name: tor6, namespace: ns}, spec: {<<: *graceful-spec, peerAddress: "2001:db8:1::1"}}]}
+      bgpsessions: {items: [*n2-session-up, {metadata: {name: n2-tor6}, status: {node: n2, peer: tor6, state: Down, lastError: closed}}]}
+    why: []
+  - id: session-down-on-a-node-without-a-local-pod
+    unaffected: true
+    exit: 1
+    facts:
+      <<: *one-session-down
+      services: &local-web {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+      endpointslices: &pod-on-n2 {items: [{<<: *slice, endpoints: [{addresses: [10.0.0.2], nodeName: n2}]}]}
+      servicebgpstatuses: {items: [{metadata: {name: bgp-2}, status: {node: n2, serviceName: web, serviceNamespace: a, peers: [tor]}}]}
+    why: []
+  - id: layer2-faults-beside-a-bgp-service
+    unaffected: true
+    exit: 1
+    facts:
+      <<: *one-session-down
+      bgpsessions: {items: [*n2-session-up]}
+      configurationstates:
+        items:
+          - metadata: {name: speaker-n2}
+            status: {result: Invalid, health: {node: n2, state: Up, imbalance: {vips: 7, fairShare: 2}},
+                     errors: [{kind: Node, name: n2, message: cannot send}, {kind: L2Advertisement, name: d, message: bad}]}
+    why: []
+  - id: invalid-advertisement-and-an-unannounced-service
+    exit: 1
+    facts:
+      l2advertisements: {items: []}
+      servicel2statuses: {items: []}
+      configurationstates: {items: [{metadata: {name: controller}, status: {result: Invalid, errors: [{kind: BGPAdvertisement, name: c, message: bad}]}}]}
+    why: [bad announced, "warning configuration: controller reports: BGPAdvertisement c"]
+  - id: dead-standby-node
+    exit: 1
+    facts: &dead-bystander {endpointslices: *pod-on-n2, servicel2statuses: *both-owners, configurationstates: *n1-down}
+    why: ["warning node-health: node n1 is Down"]
+  - id: dead-node-without-a-local-pod
+    exit: 1
+    facts: {<<: *dead-bystander, services: *local-web}
+    why: []
+  - id: dead-node-that-no-advertisement-selects
+    exit: 1
+    facts: &only-n2-is-selected
+      <<: *dead-bystander
+      nodes: {items: [*n1, {<<: *n2, metadata: {name: n2, labels: {a: b}}}]}
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {a: b}}]}}]}
+    why: []
+  - id: dead-node-with-a-pod-that-no-advertisement-selects
+    exit: 1
+    facts: {<<: *only-n2-is-selected, endpointslices: *pods-on-both}
+    why: ["warning node-health: node n1 is Down"]
+
   - id: faulty-node-without-a-session
     exit: 1
     facts:
@@ -1752,6 +1838,14 @@ cases:
   - id: no-strict-arp-on-nodes-that-forward
     exit: 1
     facts: {<<: *not-restarted, services: {items: [*web]}}
+    why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
+  - id: no-strict-arp-on-a-node-that-no-advertisement-selects
+    exit: 1
+    facts:
+      <<: *not-restarted
+      services: {items: [*web]}
+      nodes: {items: [{<<: *n1, metadata: {name: n1, labels: {a: b}}}, *n2]}
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {a: b}}]}}]}
     why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
   - id: no-strict-arp-with-an-ipv6-vip
     exit: 0
