@@ -215,26 +215,36 @@ static void check_shared(struct checker *ck, const struct cluster_service *servi
 			      : "the node is not eligible for it");
 }
 
-/* Reports an announced Service whose only endpoints are on nodes that are Down. */
+/*
+ * Reports a Service whose only ready pods are on nodes that are Down. The finding stays when
+ * Kubernetes marks those pods as not ready, because the Service is still down.
+ */
 static void check_live_endpoint(struct checker *ck, const struct cluster_service *service)
 {
+	bool has_none = service->state == SERVICE_STATE_NO_ENDPOINT;
 	const char *dead = NULL;
 
 	for (size_t i = 0; i < service->n_slices; i++)
 		slice_for_each (service->slices[i], ep) {
 			const struct reported_health *rh =
 				cluster_health_node(&ck->cluster->health, ep.node_name);
+			bool is_dead =
+				rh->failed && rh->entry.state == NODE_DOWN && !rh->partitioned;
+			bool is_serving = announce_endpoint_is_serving(&ep);
 
-			if (!announce_endpoint_is_serving(&ep))
-				continue;
-			if (!rh->failed || rh->entry.state != NODE_DOWN || rh->partitioned)
+			if (is_serving && !is_dead)
 				return;
-			dead = rh->name;
+			if (is_dead && (is_serving || has_none))
+				dead = rh->name;
 		}
+	/* A Local Service had a finding of its own before, so it does not merge with the others. */
 	if (dead)
 		check_report_on(ck, ABOUT(.service = service->key, .label = service->key), BAD,
 				"restore the node, or start a pod on another node",
-				"{} has no ready pod on a live node: %s is Down", dead);
+				"{} has no ready pod on a live node: %s is Down%s", dead,
+				has_none && service_is_local(service->svc)
+					? ", and externalTrafficPolicy is Local"
+					: "");
 }
 
 /*
@@ -286,6 +296,8 @@ void check_announced(struct checker *ck)
 					"read those of {}");
 			continue;
 		}
+		if (service->state == SERVICE_STATE_NO_ENDPOINT)
+			check_live_endpoint(ck, service);
 		if (service->state != SERVICE_STATE_UNANNOUNCED &&
 		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;

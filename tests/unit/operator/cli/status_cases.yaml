@@ -618,6 +618,18 @@ cases:
       servicel2statuses: *both-owners
       configurationstates: *n1-down
     why: *no-live-pod
+  - id: power-off-of-the-only-pod-after-the-grace-period
+    exit: 1
+    problems: 2
+    facts: &pod-is-not-ready
+      endpointslices:
+        items: [{<<: *slice, endpoints: [{<<: *pod-on-n1, conditions: {ready: false}}, {addresses: [10.0.0.2], nodeName: n2, conditions: {ready: false}}]}]
+      configurationstates: *n1-down
+    why: ["bad node-health: node n1 is Down", "bad announced: a/web has no ready pod on a live node: n1 is Down", bad services]
+  - id: unready-pod-beside-a-dead-node
+    exit: 1
+    problems: 1
+    facts: {<<: *pod-is-not-ready, endpointslices: {items: [{<<: *slice, endpoints: [{addresses: [10.0.0.2], nodeName: n2, conditions: {ready: false}}]}]}}
   - id: power-off-with-an-external-endpoint
     exit: 1
     problems: 1
