@@ -189,6 +189,46 @@ def test_permissions_in_the_system_namespace_only(lab, tmp_path):
         cluster.kubectl("-n", SYSTEM, "delete", "rolebinding", lab.namespace)
 
 
+def test_permissions_that_the_page_asks_for(lab, tmp_path):
+    cluster, config, user = lab.cluster, tmp_path / "kubeconfig", lab.namespace
+    key, owner = announce(lab, replicas=1)
+    cluster.pki.issue(user, user)
+    cluster.pki.kubeconfig(config, cluster.plan.api_url(), user)
+    cluster.kubectl("-n", SYSTEM, "create", "rolebinding", user, "--clusterrole=cluster-admin", f"--user={user}")
+    try:
+        with dashboard(config) as url, Chromium() as browser:
+            browser.open(url)
+            verbs = re.split(", | and ", browser.wait(f"/administrator for (.*) permissions/.exec({text_of('problems')})?.[1]"))
+            cluster.apply({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": user},
+                           "rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": verbs}]})
+            cluster.kubectl("create", "clusterrolebinding", user, f"--clusterrole={user}", f"--user={user}")
+            browser.wait(f"document.title === 'metallb-c' && {service_text(key)}.includes('{owner.name}')", timeout=60)
+            successor = move_away(lab, owner)["source"]["host"]
+            browser.wait(f"{text_of('notice')} === '' && {service_text(key)}.includes('{successor}')")
+    finally:
+        cluster.kubectl("-n", SYSTEM, "delete", "rolebinding", user)
+        cluster.kubectl("delete", "clusterrole,clusterrolebinding", user, "--ignore-not-found")
+
+
+def test_stopped_router_marks_only_bgp_services(lab, page, router):
+    frr = router(families="4")
+    peer(lab, frr.machine.ip4)
+    peer(lab, router(families="4", machine="second-router").machine.ip4, "tor2")
+    serve(lab, pool=(POOL4,), policy="SingleStack")
+    lab.pool(addresses=[str(lab.cluster.plan.pool4())], autoAssign=False)
+    lab.l2(ipAddressPools=["pool"])
+    lab.service("lan", annotations={"metallb.io/address-pool": "pool"}, selector={"app": "web"})
+    wait_sessions(lab, frr)
+    page.wait("document.querySelectorAll('.service.announced').length === 2 && document.querySelectorAll('.dots .up').length === 6")
+    frr.kill()
+    page.wait(f"{text_of('problems')}.includes('BGPPeer tor: session down') && {service_text(f'{lab.namespace}/web')}.includes('(at risk)')")
+    assert page.run(text_of("problems-count")).endswith("; 1 Service at risk")
+    page.wait("[...document.querySelectorAll('#moves li')].slice(0, 3).filter((line) => /^.{8}BGPPeer torsession down/.test(line.textContent)).length === 3")
+    assert "session down" in plugin(lab, "why", f"{lab.namespace}/web").stdout
+    result = plugin(lab, "why", f"{lab.namespace}/lan")
+    assert result.stdout.startswith(f"{lab.namespace}/lan is announced\n") and "BGPPeer" not in result.stdout, result.stdout
+
+
 @contextlib.contextmanager
 def served_page(model, width=1280):
     """Yields a browser that shows the page for a synthetic status, and the server."""
@@ -322,6 +362,44 @@ def test_search():
         browser.wait("document.querySelector('#details h2')?.firstChild.textContent === 'warehouse/web'")
 
 
+def test_arrow_keys_continue_from_the_open_panel():
+    title = "document.querySelector('#details h2')?.firstChild.textContent"
+    with page_with(fake_cluster.model(3, 5)) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 5")
+        keys = browser.run("[...document.querySelectorAll('.service')].map((card) => card.dataset.key)")
+        open_panel(browser, keys[1])
+        for arrow, index in ("ArrowRight", 2), ("ArrowRight", 3), ("ArrowLeft", 2):
+            browser.press(arrow)
+            browser.press("Enter")
+            assert browser.run(title) == keys[index]
+
+
+def test_slash_after_escape_starts_a_new_search():
+    with page_with(fake_cluster.model(3, 5)) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 5")
+        for key in "/", "w", "Escape", "/", "a":
+            browser.press(key)
+        assert browser.run("document.getElementById('search').value") == "a"
+
+
+def test_too_many_tabs_are_named_as_the_cause():
+    with served_page(fake_cluster.model(3, 3)) as (browser, server):
+        open_panel(browser, "shop/web-1")
+        tabs = [browser.call("Target.createTarget", url=server.url, background=True)["targetId"] for _ in range(5)]
+        browser.wait(f"{text_of('details')}.includes('could not be loaded')", timeout=60)
+        assert "close other tabs" in browser.run(text_of("details"))
+        browser.call("Target.closeTarget", targetId=tabs[0])
+        browser.wait(f"!{text_of('details')}.includes('could not be loaded')")
+
+
+def test_summary_counts_a_broken_service_without_a_finding():
+    model = {**fake_cluster.model(3, 3), "findings": []}
+    model["services"][0].update(state="noReadyPod", announcedBy=[])
+    with page_with(model) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 3")
+        assert browser.run("document.querySelector('#problems-count:not([hidden])')?.innerText") == "1 Service broken"
+
+
 def test_one_filter_shows_all_broken_services():
     model = fake_cluster.model(3, 300)
     model["services"][0]["hasProblem"] = True
@@ -451,7 +529,7 @@ def test_services_at_risk_are_counted_alike_and_do_not_label_their_nodes():
             return browser.run(f"[...document.querySelectorAll('{selector}')].map((item) => item.innerText)")
 
         browser.wait("document.querySelectorAll('.service').length === 4")
-        assert texts("#problems-count, #legend .warning") == ["1 problem, 1 warning; 3 Services at risk", "3 at risk"]
+        assert texts("#problems-count, #legend .warning") == ["1 problem, 1 warning; 1 Service broken; 3 Services at risk", "3 at risk"]
         assert sum("(at risk)" in text for text in texts(".service")) == 3
         assert not any("(" in text for text in texts(".service .by"))
 

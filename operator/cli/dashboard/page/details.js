@@ -3,6 +3,7 @@
 import { byId, checksText, element, findingRows, note, patch, timeText, unreadNote } from "./dom.js";
 
 const TIMEOUT_MS = 10000;
+const TIMEOUT_TEXT = "no reply. Each tab of the dashboard uses one of the browser's six connections to the command, so close other tabs.";
 // The explanation of the Service `key`. `why` is undefined until it has loaded, and null for an unknown Service.
 let shown = { key: null };
 
@@ -70,7 +71,7 @@ export async function reload(key, onChange) {
       if (!response.ok) throw new Error(await response.text());
       Object.assign(target, { why: await response.json(), error: undefined });
     } catch (error) {
-      Object.assign(target, { why: undefined, error: error.message });
+      Object.assign(target, { why: undefined, error: error.name === "TimeoutError" ? TIMEOUT_TEXT : error.message });
     }
     if (JSON.stringify([target.why, target.error]) !== before) onChange();
   }

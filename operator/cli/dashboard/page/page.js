@@ -56,10 +56,14 @@ function drawProblems(now) {
   const findings = status.findings.filter((finding) => !status.problem || finding.severity !== "unknown");
   const counts = Object.entries(names).map(([severity, name]) => [findings.filter((finding) => finding.severity === severity).length, name])
     .filter(([n]) => n > 0);
-  byId("problems").hidden = byId("problems-count").hidden = counts.length === 0;
-  // One finding of any severity can put many Services at risk.
-  const atRisk = [...status.services.values()].filter((service) => service.hasWarning).length;
-  patch(byId("problems-count"), counts.map(([n, name]) => count(n, name)).join(", "), atRisk > 0 && `; ${count(atRisk, "Service")} at risk`);
+  // Findings merge and come and go during an outage, so the Services have their own counts.
+  const services = [[isBroken, "broken"], [(service) => service.hasWarning, "at risk"]]
+    .map(([test, state]) => [[...status.services.values()].filter(test).length, state]).filter(([n]) => n > 0);
+  const summary = [counts.map(([n, name]) => count(n, name)).join(", "), ...services.map(([n, state]) => `${count(n, "Service")} ${state}`)]
+    .filter(Boolean).join("; ");
+  byId("problems").hidden = counts.length === 0;
+  byId("problems-count").hidden = !summary;
+  patch(byId("problems-count"), summary);
   patch(byId("problems"), findingRows(findings, now));
 }
 
@@ -144,6 +148,7 @@ function onKey(event) {
   } else if (event.key === "Escape") {
     if (selected !== null) select(null);
     else search("");
+    byId("search").blur();
   } else if ((event.key === "ArrowRight" || event.key === "ArrowLeft") && !typing) {
     nextService(event.key === "ArrowRight" ? 1 : -1);
   } else if (event.key === "Enter" && typing) {

@@ -20,11 +20,12 @@ function stateOf(service) {
   return service.hasWarning ? "warning" : service.state;
 }
 
+export const isBroken = (service) => BROKEN_STATES.includes(stateOf(service));
 const isLayer2 = (service) => service.announcedBy.some((by) => by.protocol === "layer2");
 
 // ---- search ----
 
-const hasState = (service, name) => (name === "broken" ? BROKEN_STATES.includes(stateOf(service)) : stateOf(service).toLowerCase() === name);
+const hasState = (service, name) => (name === "broken" ? isBroken(service) : stateOf(service).toLowerCase() === name);
 
 // Returns the query after a click on a filter, which clears the filter if it is active.
 const toggled = (query) => (rendered.query === query ? "" : query);
@@ -201,7 +202,8 @@ function drawLegend(state, services, onQuery) {
 }
 
 export function nextService(step) {
-  const all = [...document.querySelectorAll("#services .service")], at = all.indexOf(document.activeElement);
+  const all = [...document.querySelectorAll("#services .service")];
+  const at = all.indexOf(document.activeElement.closest(".service") ?? document.querySelector(".service.selected"));
   all[at < 0 ? (step > 0 ? 0 : all.length - 1) : (at + step + all.length) % all.length]?.focus();
 }
 

@@ -2101,7 +2101,7 @@ cases:
   - id: most-permissions-missing
     exit: 2
     facts: {services: "services is forbidden", lease: "leases is forbidden"}
-    names: ["? no permission to read lease, services", "Fix: ask an administrator for get and list permissions"]
+    names: ["? no permission to read lease, services", "Fix: ask an administrator for get, list and watch permissions"]
 
   - id: pod-security-rejects-speakers
     exit: 1
