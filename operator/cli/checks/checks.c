@@ -116,8 +116,9 @@ static void run_check(struct checker *ck, const struct check_spec *c)
 	bool can_run = true;
 
 	ck->check = c->name;
+	ck->topic = NULL;
 	ck->n_problems = 0;
-	ck->lacks_data = false;
+	ck->has_failed = ck->lacks_data = false;
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 		const struct fact_result *res = &ck->f->results[fact];
 		bool needed = c->needs & FACT_BIT(fact);

@@ -29,9 +29,11 @@ struct finding *check_report_on(struct checker *ck, struct finding_subject about
 	va_end(ap);
 	if (severity <= WARN || severity == UNKNOWN)
 		ck->n_problems++;
+	ck->has_failed |= severity == BAD;
 	ARRAY_GROW(ck->findings, ck->n_findings, ck->cap_findings);
 	ck->findings[ck->n_findings] = (struct finding){
 		.check = ck->check,
+		.topic = ck->topic ?: ck->check,
 		.message = arena_strdup(ck->cluster->arena, message),
 		.fix = arena_strdup(ck->cluster->arena, fix ? fix : ""),
 		.command = "",
@@ -85,22 +87,6 @@ json_object *check_require(struct checker *ck, enum fact fact)
 	if (!ck->f->results[fact].value)
 		check_report_missing(ck, fact);
 	return ck->f->results[fact].value;
-}
-
-void check_drop_repeated(struct checker *ck, const char *earlier)
-{
-	_cleanup_(table_fini) struct table seen = {0};
-	size_t n = 0;
-
-	for (const struct finding *f = ck->findings; f < ck->findings + ck->n_findings; f++) {
-		_cleanup_free_ char *key = xasprintf("%s\n%s", f->message, f->about.label ?: "");
-
-		if (strcmp(f->check, earlier) == 0)
-			table_set(&seen, key, ck);
-		if (strcmp(f->check, ck->check) != 0 || !table_find(&seen, key))
-			ck->findings[n++] = *f;
-	}
-	ck->n_findings = n;
 }
 
 /* ---- the findings about one Service ---- */
@@ -436,7 +422,7 @@ json_object *findings_select(const struct checker *ck, const char *service)
 
 		if (severity == HIDDEN)
 			continue;
-		_cleanup_free_ char *key = xasprintf("%s %d\n%s\n%s\n%s", f->check, f->severity,
+		_cleanup_free_ char *key = xasprintf("%s %d\n%s\n%s\n%s", f->topic, f->severity,
 						     f->message, f->fix, f->command);
 
 		group_add(table_ensure(&groups, key, sizeof(struct group)), f, severity);

@@ -38,6 +38,7 @@ struct finding_subject {
 
 struct finding {
 	const char *check, *message;
+	const char *topic; /* Equal findings of one topic are merged, under the first check. */
 	const char *fix, *command; /* see struct fix; "" if there is none */
 	const char *since;         /* RFC 3339, or NULL */
 	enum severity severity;
@@ -48,9 +49,11 @@ struct checker {
 	const struct facts *f;
 	struct cluster *cluster;
 	const char *check;        /* name of the running check */
+	const char *topic;        /* of its findings; NULL for its name */
 	struct finding *findings; /* Their strings are in the cluster's arena. */
 	size_t n_findings, cap_findings;
 	size_t n_problems; /* the running check's findings that are BAD, WARN or UNKNOWN */
+	bool has_failed;   /* One of them is BAD. */
 	bool lacks_data;   /* The running check lacks a fact, so its OK findings are dropped. */
 	uint64_t reported; /* the missing facts that a finding has named, as FACT_BIT()s */
 };
@@ -76,8 +79,6 @@ void check_set_fix(struct checker *ck, const struct fix *fix);
  * other commands one per fact.
  */
 void check_report_missing(struct checker *ck, enum fact fact);
-/* Removes the running check's findings that the check named `earlier` has already reported. */
-void check_drop_repeated(struct checker *ck, const char *earlier);
 /* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
 json_object *check_require(struct checker *ck, enum fact fact);
 

@@ -286,12 +286,6 @@ static void check_class(struct checker *ck)
 				kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), class);
 }
 
-static bool runs_metallb(const struct facts *f, const char *node)
-{
-	return pod_find_on_node(f, node, WORKLOAD_METALLB_SPEAKER) ||
-	       pod_find_on_node(f, node, WORKLOAD_METALLB_CONTROLLER);
-}
-
 /* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */
 static void check_architectures(const struct migration *m)
 {
@@ -301,17 +295,22 @@ static void check_architectures(const struct migration *m)
 		const char *name = kube_meta_str(node, "name");
 		const char *arch =
 			kube_json_str(json_at(node, "metadata", "labels"), "kubernetes.io/arch");
+		bool has_speaker = pod_find_on_node(ck->f, name, WORKLOAD_METALLB_SPEAKER);
 
-		if (m->speakers_only && !pod_find_on_node(ck->f, name, WORKLOAD_METALLB_SPEAKER))
+		if (!*arch || words_contain(IMAGE_ARCHITECTURES, arch) ||
+		    (m->speakers_only && !has_speaker))
 			continue;
-		if (*arch && !words_contain(IMAGE_ARCHITECTURES, arch))
-			check_report_on(
-				ck, ABOUT(.node = name, .label = name),
-				runs_metallb(ck->f, name) ? BAD : WARN,
-				"first restrict MetalLB's speakers and controller to "
-				"amd64 or arm64 nodes with node selectors",
-				"{} has the architecture %s, for which metallb-c has no image",
-				arch);
+		struct finding *finding = check_report_on(
+			ck, ABOUT(.node = name, .label = name),
+			has_speaker || pod_find_on_node(ck->f, name, WORKLOAD_METALLB_CONTROLLER)
+				? BAD
+				: WARN,
+			"first restrict MetalLB's speakers and controller to amd64 or arm64 nodes "
+			"with node selectors",
+			"{} has the architecture %s, for which metallb-c has no image", arch);
+
+		if (!has_speaker) /* The node matters only for a full migration. */
+			finding->topic = ck->check;
 	}
 }
 
@@ -345,8 +344,6 @@ static bool has_facts(struct checker *ck)
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (ck->f->results[needed[i]].error && !check_require(ck, needed[i]))
 			return false;
-	/* Report unreadable BGP password Secrets, but continue without them. */
-	(void)check_require(ck, FACT_PASSWORDS);
 	return true;
 }
 
@@ -420,6 +417,7 @@ void check_new_speakers(struct checker *ck, json_object *speaker)
 
 	if (!has_facts(ck))
 		return;
+	(void)check_require(ck, FACT_PASSWORDS); /* The comparison works without them. */
 	migration_start(&m, speaker);
 	m.new_backend = m.old_backend;
 	compare(&m);
@@ -433,6 +431,8 @@ void check_migration(struct checker *ck)
 
 	if (!check_metallb_operator(ck) || !facts_have_metallb(f) || !has_facts(ck))
 		return;
+	ck->topic = "speaker-only"; /* That check has run a part of this comparison. */
+	(void)check_require(ck, FACT_PASSWORDS);
 	check_gitops(ck, speaker);
 	size_t before = ck->n_findings;
 
@@ -451,5 +451,4 @@ void check_migration(struct checker *ck)
 	check_class(ck);
 	if (ck->n_findings == before)
 		check_report(ck, OK, NULL, "no Service or BGPPeer would behave differently");
-	check_drop_repeated(ck, "speaker-only");
 }

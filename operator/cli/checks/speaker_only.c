@@ -81,8 +81,9 @@ static void check_replaced(struct checker *ck, json_object *review)
 			ck, BAD,
 			"apply " SPEAKER_ONLY_MANIFEST ", with this ServiceAccount as a subject",
 			"ServiceAccount %s cannot watch pods", kube_json_str(review, "account"));
-	check_pass(ck, "MetalLB's speaker pods with metallb-c's image: %zu",
-		   facts_count_replaced_speakers(ck->f));
+	else if (!ck->has_failed)
+		check_report(ck, OK, NULL, "MetalLB's speaker pods with metallb-c's image: %zu",
+			     facts_count_replaced_speakers(ck->f));
 }
 
 static void check_requirements(struct checker *ck, json_object *speaker)
@@ -121,11 +122,11 @@ static void check_requirements(struct checker *ck, json_object *speaker)
 			     "applied " SPEAKER_ONLY_MANIFEST
 			     " for ServiceAccount %s; not checked: %s",
 			     kube_json_str(review, "account"), kube_json_str(review, "problem"));
-	else if (json_flag(review, "allowed"))
-		check_pass(ck, "MetalLB's speakers can be replaced");
-	else
-		check_pass(
-			ck,
+	else if (!ck->has_failed && json_flag(review, "allowed"))
+		check_report(ck, OK, NULL, "MetalLB's speakers can be replaced");
+	else if (!ck->has_failed)
+		check_report(
+			ck, OK, NULL,
 			"MetalLB's speakers can be replaced after you apply " SPEAKER_ONLY_MANIFEST
 			" for ServiceAccount %s",
 			kube_json_str(review, "account"));
@@ -135,7 +136,6 @@ void check_speaker_only(struct checker *ck)
 {
 	json_object *speaker = workload_find_metallb(ck->f, FACT_DAEMONSETS);
 	const char *tool = check_gitops_tool(speaker);
-	size_t first = ck->n_findings;
 
 	if (!speaker || !facts_have_only_metallb(ck->f))
 		return;
@@ -144,9 +144,5 @@ void check_speaker_only(struct checker *ck)
 			     "%s manages MetalLB, and would revert a manual change of the image",
 			     tool);
 	check_new_speakers(ck, speaker);
-	/* A warning must not suppress the line that says whether the speakers can be replaced. */
-	ck->n_problems = 0;
-	for (size_t i = first; i < ck->n_findings; i++)
-		ck->n_problems += ck->findings[i].severity == BAD;
 	check_requirements(ck, speaker);
 }

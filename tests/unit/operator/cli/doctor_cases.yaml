@@ -747,15 +747,18 @@ cases:
         items:
           - {metadata: {name: s1}, spec: {nodeName: pi1, containers: *metallb-speaker}}
           - {metadata: {name: s2}, spec: {nodeName: pi2, containers: *metallb-speaker}}
+          - {metadata: {name: c}, spec: {nodeName: pi3, containers: [{image: "quay.io/metallb/controller:v0.14.9"}]}}
       nodes:
         items:
           - metadata: {name: n1, labels: {kubernetes.io/arch: amd64}}
           - metadata: {name: n2, labels: {kubernetes.io/arch: arm64}}
           - metadata: {name: pi1, labels: {kubernetes.io/arch: arm}}
           - metadata: {name: pi2, labels: {kubernetes.io/arch: arm}}
+          - metadata: {name: pi3, labels: {kubernetes.io/arch: arm}}
           - metadata: {name: z, labels: {kubernetes.io/arch: s390x}}
     findings:
       - "bad speaker-only: pi1, pi2 have the architecture arm, for which metallb-c has no image"
+      - "bad migration: pi3 has the architecture arm"
       - "warning migration: z has the architecture s390x"
   - id: migration-of-unchanged-manifests
     facts:
@@ -1318,6 +1321,8 @@ cases:
       <<: *metallb-0-16
       daemonsets: {items: [{<<: *daemonset-0-16, metadata: {name: speaker, namespace: ns, labels: {kustomize.toolkit.fluxcd.io/name: lb}}}]}
     findings: ["warning speaker-only: Flux manages MetalLB, and would revert a manual change of the image", "warning migration: Flux manages MetalLB"]
+    permissions: [{account: speaker, allowed: true}]
+    passes: MetalLB's speakers can be replaced
   - id: speaker-only-is-healthy
     facts: &speaker-only
       <<: *metallb-0-16
