@@ -17,7 +17,7 @@ from tests.cluster import cni
 from tests.e2e.cli.doctor import run_doctor
 from tests.e2e.data_plane.dataplane import bypasses, tables
 from tests.e2e.docs.steps import step
-from tests.e2e.install.bare import bare_cluster
+from tests.e2e.install.bare import bare_cluster, custom
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
 from tests.e2e.install.metallb_resource import patch
 from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, UNAUTHORIZED, installed, migrate, roll_back, stall
@@ -27,6 +27,7 @@ from tests.e2e.install.migrations import (
 from tests.e2e.install.old_metallb import NATIVE, OLD_CHART, Real, StandIn
 from tests.e2e.lab import SYSTEM
 from tests.helm import chart, metallb
+from tests.kubeadm import docs
 from tests.support import upstream
 
 pytestmark = [chart.requires_helm(), chart.requires_helm("helm3")]
@@ -145,6 +146,32 @@ def test_held_speakers_survive_a_restart(cluster, tmp_path, tool):
             assert not can_read_secrets()
         admin.roll_back(check_first_node)
         site.wait_for(THEIRS)
+
+
+@pytest.mark.parametrize("tool", [Helm, Kubectl])
+def test_way_back_leaves_nothing_that_metallb_rejects(cluster, tmp_path, tool):
+    with installed(tool(cluster, tmp_path, OLD)) as site:
+        admin = site.admin
+        admin.prepare()
+        migrate(site)
+        find, remove_prepending, _ = docs.commands(ROLLBACK, "Roll back to MetalLB")
+        assert not admin.run(find, remove_prepending)
+        custom(cluster, "BGPAdvertisement", "backup", {"asPathPrepend": 2, "ipAddressPools": ["old"]})
+        custom(cluster, "BGPAdvertisement", "large", {"communities": ["large:1:2:3"], "peers": ["tor"]})
+        custom(cluster, "BGPAdvertisement", "primary", {"asPathPrepend": 0})  # below the minimum of MetalLB's CRD
+        custom(cluster, "BFDProfile", "empty", {})
+        custom(cluster, "IPAddressPool", "six", {"addresses": ["2001:db8::/120"]})
+        spec = {"myASN": 64512, "peerASN": 64513, "peerAddress": site.machine.ip4, "password": "large: vrf", "enableGracefulRestart": True}
+        cluster.apply({"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM}, "spec": spec})
+        found = [line.split()[:3] for line in admin.run(find).splitlines()]
+        assert found == [["BGPPeer", "tor", "enableGracefulRestart"], ["BFDProfile", "empty"], ["BGPAdvertisement", "backup", "asPathPrepend"],
+                         ["BGPAdvertisement", "large", "communities"], ["IPAddressPool", "six", "addresses"]]
+        for kind, name, *_ in found:
+            if name != "backup":
+                cluster.api.delete(kind, name, SYSTEM)
+        admin.run(remove_prepending)
+        assert ["asPathPrepend" in item["spec"] for item in cluster.api.list("BGPAdvertisement", SYSTEM)] == [False, False]
+        roll_back(site, "back")
 
 
 def test_held_speakers_keep_the_configuration_of_frr(cluster, tmp_path):
