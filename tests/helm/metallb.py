@@ -14,7 +14,7 @@ from tests.cluster.workloads import wait_established
 from tests.helm.chart import ROOT
 
 RBAC = "rbac.authorization.k8s.io/v1"
-VERSION = "0.16.1"
+VERSION = "0.16.2"
 
 
 def labels(component=None):
@@ -68,7 +68,7 @@ def programs(ns, peers, vips):
     field = lambda path: {"fieldRef": {"fieldPath": path}}  # noqa: E731
     controller = {
         "name": "controller",
-        "image": "quay.io/metallb/controller:v0.16.1",
+        "image": f"quay.io/metallb/controller:v{VERSION}",
         "env": [{"name": "METALLB_ML_SECRET_NAME", "value": "metallb-memberlist"}],
         "securityContext": {"readOnlyRootFilesystem": True},
     }
@@ -76,7 +76,7 @@ def programs(ns, peers, vips):
                    strategy={"type": "RollingUpdate"})
     speaker = {
         "name": "speaker",
-        "image": "quay.io/metallb/speaker:v0.16.1",
+        "image": f"quay.io/metallb/speaker:v{VERSION}",
         "env": [
             {"name": "METALLB_NODE_NAME", "valueFrom": field("spec.nodeName")},
             {"name": "METALLB_HOST", "valueFrom": field("status.hostIP")},

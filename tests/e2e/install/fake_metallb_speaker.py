@@ -2,7 +2,7 @@
 """A fake MetalLB speaker for migration tests: Go memberlist (mlpeer) and an ARP responder.
 
 The fake gossips with MetalLB's key and replies for each VIP in $ADDRESSES for which its node wins MetalLB's election.
-If $HASHES_KEY is set, it derives the key like MetalLB 0.16.2 instead of 0.16.1.
+If $PADS_KEY is set, it derives the key like MetalLB 0.16.1 instead of 0.16.2.
 On SIGTERM it leaves the memberlist cluster and exits, like the real speaker.
 """
 
@@ -33,7 +33,7 @@ def owner(address):
 
 def start_gossip():
     secret = pathlib.Path("/etc/ml_secret_key/secretkey").read_bytes()
-    key = hashlib.sha256(secret).digest() if os.environ.get("HASHES_KEY") else (secret + hashlib.sha256(b"").digest())[:32]
+    key = (secret + hashlib.sha256(b"").digest())[:32] if os.environ.get("PADS_KEY") else hashlib.sha256(secret).digest()
     keyfile = pathlib.Path("/tmp", f"key-{NODE}")
     keyfile.parent.mkdir(exist_ok=True)
     keyfile.write_text(f"hex:{key.hex()}\n")

@@ -56,7 +56,7 @@ def install_metallb(cluster, vips, speaker_env=()):
     uid = cluster.get("Deployment", "controller", SYSTEM)["metadata"]["uid"]
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller", "uid": uid}
     meta = {"name": "memberlist", "namespace": SYSTEM, "ownerReferences": [owner]}
-    cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "MetalLB's key"}})
+    cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "MetalLB's key, which is longer than an AES key"}})
     custom(cluster, "IPAddressPool", "old", {"addresses": [f"{vips[0]}-{vips[-1]}", cluster.plan.pool4(32, 16)]})
     custom(cluster, "L2Advertisement", "old", {})
     workload(cluster, "web")

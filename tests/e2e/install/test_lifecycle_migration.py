@@ -13,6 +13,7 @@ import pytest
 from tests.cluster import traffic
 from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
+from tests.e2e.cli.status_output import cli
 from tests.e2e.install.bare import addresses, bare_cluster, elected, preassigned_ips, service
 from tests.e2e.install.metallb_objects import install_metallb, speakers
 from tests.e2e.install.metallb_resource import assert_not_available
@@ -78,6 +79,13 @@ def bindings(cluster):
     return {o["metadata"]["name"] for o in found if any(s.get("namespace") == SYSTEM for s in o.get("subjects") or [])}
 
 
+def replace_speaker(cluster, node):
+    pod = speakers(cluster, "metallb-c")[node.name]
+    cluster.api.delete("Pod", pod, SYSTEM)
+    cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "deletion of the speaker pod")
+    cluster.wait_for(lambda: node.name in speakers(cluster, "metallb-c"), 30, "the replacement speaker")
+
+
 def change_key(cluster, monitor, node):
     """Changes the gossip key. MetalLB's speakers keep using the old key, so migrated speakers must too, even if they
     start after the change.
@@ -90,10 +98,7 @@ def change_key(cluster, monitor, node):
 
     cluster.wait_for(in_keyring, 10, "the old key in the keyring")
     monitor.stays("the key has changed", KEY_S)
-    pod = speakers(cluster, "metallb-c")[node.name]
-    cluster.api.delete("Pod", pod, SYSTEM)
-    cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "deletion of the speaker pod")
-    cluster.wait_for(lambda: node.name in speakers(cluster, "metallb-c"), 30, "the replacement speaker")
+    replace_speaker(cluster, node)
     monitor.settled("a speaker that started with the new key")
     monitor.stays("a speaker that started with the new key", KEY_S)
 
@@ -151,7 +156,7 @@ def bare_fixture():
         yield cluster
 
 
-@pytest.mark.parametrize("speaker_env", [[], [{"name": "HASHES_KEY", "value": "1"}]], ids=["0.16.1", "0.16.2"])
+@pytest.mark.parametrize("speaker_env", [[{"name": "PADS_KEY", "value": "1"}], []], ids=["0.16.1", "0.16.2"])
 def test_migrate_and_roll_back(bare, speaker_env):
     vips = preassigned_ips(bare, 4)
     bare.kubectl("taint", "node", bare.nodes[-1].name, "dedicated=edge:NoSchedule")
@@ -173,3 +178,27 @@ def test_migrate_and_roll_back(bare, speaker_env):
     assert [addresses(bare, f"old-{i}") for i in range(len(vips))] == [[address] for address in vips]
     assert bindings(bare) == before
     assert all(bare.client().curl(address) for address in vips)
+
+
+def test_split_brain_fails_status_and_doctor(bare):
+    """Revokes the key that MetalLB's remaining speaker uses."""
+    def results():
+        return [(status, "does not gossip with the new speakers" in output) for status, output in (cli(bare, "status"), cli(bare, "doctor"))]
+
+    vips = preassigned_ips(bare, 4)
+    bare.kubectl("taint", "node", bare.nodes[-1].name, "dedicated=edge:NoSchedule")
+    install_metallb(bare, vips)
+    bare.wait_for(lambda: len(speakers(bare, "metallb/speaker")) == len(bare.nodes), 120, "MetalLB's speakers")
+    with traffic.ArpProbe(bare.client(), vips) as probe:
+        monitor = OwnerMonitor(bare, probe, vips)
+        remaining = migrate_one_node(bare, monitor)
+        assert not any(is_named for _, is_named in results())
+        rotate, revoke, _ = docs.commands("how-to/maintenance", "Rotate the gossip key")
+        run_with_release_files(bare, [rotate, revoke])
+        replace_speaker(bare, bare.nodes[0])
+        bare.wait_for(lambda: any(len(set(probe.owner(vip))) == 2 for vip in vips), 60, "the split brain")
+        bare.wait_for(lambda: results() == [(1, True)] * 2, 60, "both commands to fail", interval=2)
+        bare.kubectl("-n", SYSTEM, "label", "pod", remaining, "pod-template-generation-")
+        bare.wait_for(lambda: len(speakers(bare, "metallb-c")) == len(bare.nodes), 120, "the rollout")
+        monitor.settled("migrated", any_owner=True)
+        assert not any(is_named for _, is_named in results())
