@@ -7,3 +7,4 @@ resources:
   - speaker.yaml
   - speaker_management.yaml
   - webhook_server.yaml
+  - viewer.yaml
