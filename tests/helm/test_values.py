@@ -62,7 +62,7 @@ ENUMS |= {"ipAddressPools": {"a": {"addresses": [f"{MARK}::/64"]}}, "bgpPeers": 
 # to render and depend on no other value.
 BASE = {
     "crds.enabled": False, "nodeChecks.enabled": True, "prometheus.serviceAccount": "scraper", "prometheus.namespace": "watch",
-    **{f"prometheus.{feature}.enabled": True for feature in ("podMonitor", "serviceMonitor", "prometheusRule")},
+    **{f"prometheus.{feature}.enabled": True for feature in ("podMonitor", "serviceMonitor", "prometheusRule", "grafanaDashboard")},
 }
 
 
@@ -86,7 +86,7 @@ DEFAULTS = dict(flatten(yaml.safe_load((CHART / "values.yaml").read_text())))
 
 def changes():
     """Yields (path, a non-default value) for every value of this project's chart and of MetalLB's chart."""
-    types = {path: type(value) for path, value in DEFAULTS.items()} | {"dataPlane.enabled": bool}
+    types = {path: type(value) for path, value in DEFAULTS.items()} | {"dataPlane.enabled": bool, "dataPlane.keepConnections": bool}
     types |= {f"speaker.settings.{field}": int for field in re.findall(r"^(\w+): ", (CHART / "templates/_speaker.tpl").read_text(), re.M)}
     types |= {path: kind for kind, text in METALLB.items() for pattern in text.split() for path in expand(pattern)}
     for path, kind in sorted(types.items()):

@@ -1,4 +1,4 @@
-{{- /* The alerts and the metrics reader of config/monitoring, and monitors with the names of MetalLB's chart. */ -}}
+{{- /* The alerts, the dashboard and the metrics reader of config/monitoring, and monitors with the names of MetalLB's chart. */ -}}
 {{- include "metallb.defaults" . }}
 {{- $p := .Values.prometheus }}
 {{- $full := include "metallb.fullname" . }}
@@ -13,6 +13,16 @@ spec:
   groups:
     - name: {{ $group.name }}
       rules: {{- include "metallb.alerts" (dict "alerts" $group.rules "values" .Values) | nindent 8 }}
+{{- end }}
+
+{{- if $p.grafanaDashboard.enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "metallb.monitorMetadata" (dict "root" . "name" (print $full "-dashboard") "labels" (dict "grafana_dashboard" "1") "own" $p.grafanaDashboard) | nindent 2 }}
+data:
+  {{- /* The sidecar writes the keys of all ConfigMaps to one directory. */}}
+  metallb-c.json: {{ .Files.Get "files/dashboard.json" | toJson }}
 {{- end }}
 
 {{- if $monitored }}

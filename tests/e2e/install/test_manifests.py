@@ -15,6 +15,7 @@ from tests.cluster.images import PROJECT
 from tests.e2e.docs.pages import read
 from tests.e2e.lab import metrics_pods
 from tests.e2e.monitoring.scraping import accounts_fixture, bearer, scrape  # noqa: F401
+from tests.kubeadm import docs
 
 ROOT = pathlib.Path(PROJECT)
 CONFIG = ROOT / "config"
@@ -59,6 +60,18 @@ def monitoring_kinds(cluster):
 @pytest.mark.parametrize("name", OVERLAYS)
 def test_overlay_applies(cluster, monitoring_kinds, name):
     cluster.kubectl("apply", "--dry-run=server", "-k", CONFIG / name)
+
+
+def test_kube_prometheus_stack_selects_the_monitoring_manifest(cluster, monitoring_kinds, tmp_path):
+    file = tmp_path / "metallb-c-monitoring.yaml"
+    file.write_text(yaml.safe_dump_all(kustomize(CONFIG / "monitoring")))
+    try:
+        for line in docs.commands("how-to/installation", "Set up monitoring"):
+            subprocess.run(line, shell=True, cwd=tmp_path, env=cluster.kubectl_env(), check=True)
+        listing = ("get", "podmonitors,prometheusrules", "-A", "-o", "name")
+        assert cluster.kubectl(*listing, "-l", "release=kube-prometheus-stack") == cluster.kubectl(*listing) != ""
+    finally:
+        cluster.kubectl("delete", "--ignore-not-found", "-f", file)
 
 
 def test_rendered_manifest_equals_the_default_overlay(cluster, tmp_path):
