@@ -15,6 +15,7 @@ dns: {disabled: true}
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
+featureGates: {KubeletEnsureSecretPulledImages: true} # the default from 1.35 on
 cgroupDriver: cgroupfs
 failCgroupV1: false
 failSwapOn: false

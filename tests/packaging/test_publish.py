@@ -106,7 +106,7 @@ def test_image(runner):
     found = json.loads(runner.run("skopeo", "inspect", f"docker://{runner.image}:{VERSION}"))
     assert found["Digest"] == runner.release.digest
     assert found["Labels"]["org.opencontainers.image.version"] == VERSION
-    assert [tag for tag in found["RepoTags"] if not tag.startswith("sha256-")] == [VERSION]  # the others are signatures
+    assert {tag for tag in found["RepoTags"] if not tag.startswith("sha256-")} == {VERSION, f"{VERSION}-vip"}  # the others are signatures
     assert f"image: {runner.image}:{VERSION}@{found['Digest']}\n" in (runner.release.directory / "metallb-c.yaml").read_text()
 
 
@@ -127,7 +127,8 @@ def test_signatures(runner, tmp_path):
     chart, provenance = f"metallb-{VERSION}.tgz", ["--type", "slsaprovenance1"]
     files = [["verify-blob", "--bundle", f"{name}.sigstore.json", name] for name in ("SHA256SUMS", chart)]
     files.append(["verify-blob-attestation", *provenance, "--bundle", "provenance.sigstore.json", "SHA256SUMS"])
-    for command in *files, ["verify", image], ["verify-attestation", *provenance, image]:
+    images = [[*command, image + suffix] for command in (["verify"], ["verify-attestation", *provenance]) for suffix in ("", "-vip")]
+    for command in *files, *images:
         assert verifies(*command) and not verifies(*command, key="other"), command
     statement = json.loads(base64.b64decode(json.loads((directory / "provenance.sigstore.json").read_text())["dsseEnvelope"]["payload"]))
     (source,) = statement["predicate"]["buildDefinition"]["resolvedDependencies"]

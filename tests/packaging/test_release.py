@@ -51,12 +51,20 @@ def assert_references(release, image, imported_as):
     for path in archives:
         with tarfile.open(path) as archive:
             entries = json.load(archive.extractfile("index.json"))["manifests"]
-        names = {entry["annotations"]["io.containerd.image.name"] for entry in entries}
-        assert names == {f"{imported_as}:{release.version}", f"{imported_as}@{release.digest}"}
+        names = {entry["annotations"]["io.containerd.image.name"]: entry["digest"] for entry in entries}
+        vip = names[f"{imported_as}:{release.version}-vip"]
+        assert set(names) == {imported_as + end for end in (f":{release.version}", f"@{release.digest}", f":{release.version}-vip", f"@{vip}")}
 
 
 def test_image_references():
     assert_references(build(), "metallb-c", "docker.io/library/metallb-c")
+
+
+def test_the_control_plane_vip_has_its_own_image_id_and_the_same_layers():
+    release = build()
+    main, vip = (json.loads(subprocess.check_output(["skopeo", "inspect", "--raw", f"oci-archive:{release.image_archive}:metallb-c:{tag}"]))
+                 for tag in (release.version, f"{release.version}-vip"))
+    assert main["layers"] == vip["layers"] and main["config"]["digest"] != vip["config"]["digest"]
 
 
 def test_links_to_the_repository():
