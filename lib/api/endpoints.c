@@ -52,6 +52,7 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	json_object *conditions = kube_json_get(json, "conditions");
 	json_object *addresses = kube_json_get(json, "addresses");
 	json_object *node = kube_json_get(json, "nodeName");
+	const char *target = json_str_at(json, "targetRef", "name");
 
 	if (!json_object_is_type(json, json_type_object))
 		return decode_fail_type(d, json, "an object");
@@ -66,6 +67,7 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	ep.has_address = json_length(addresses) > 0;
 	if (ep.has_address)
 		ep.address = address_of(json_object_array_get_idx(addresses, 0));
+	ep.target = *target ? endpoint_target(target) : 0;
 	slice_pack(packed, &ep);
 	return true;
 }

@@ -5,10 +5,11 @@
 #include <string.h>
 
 #include "metallb/api.h"
+#include "metallb/table.h"
 
 /*
  * Each endpoint is packed as: one byte of condition flags (never 0), the NUL-terminated node name,
- * one byte for the IP family, and 0, 4 or 16 bytes of IP address.
+ * one byte for the IP family, 0, 4 or 16 bytes of IP address, and the target.
  */
 #define IS_ENDPOINT 0x80u
 #define HAS_ADDRESS 0x40u
@@ -16,6 +17,11 @@
 static size_t address_size(const struct ip *ip)
 {
 	return ip->family == IP_NONE ? 0 : IP_BITS(ip->family) / 8;
+}
+
+uint32_t endpoint_target(const char *name)
+{
+	return (uint32_t)table_hash(name, strlen(name)) | 1;
 }
 
 void slice_pack(struct buf *out, const struct endpoint *ep)
@@ -27,6 +33,7 @@ void slice_pack(struct buf *out, const struct endpoint *ep)
 	buf_add(out, ep->node_name, strlen(ep->node_name) + 1);
 	buf_add_char(out, (char)ep->address.family);
 	buf_add(out, ep->address.b, address_size(&ep->address));
+	buf_add(out, &ep->target, sizeof(ep->target));
 }
 
 void slice_pack_end(struct buf *out)
@@ -51,5 +58,7 @@ bool slice_read(struct endpoint *ep)
 	ep->address.family = (uint8_t)*ep->next++;
 	memcpy(ep->address.b, ep->next, address_size(&ep->address));
 	ep->next += address_size(&ep->address);
+	memcpy(&ep->target, ep->next, sizeof(ep->target));
+	ep->next += sizeof(ep->target);
 	return true;
 }

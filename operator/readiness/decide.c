@@ -216,11 +216,12 @@ static bool is_replaceable(const struct readiness *r, const struct table *served
 
 enum use { USE_REPLACEABLE = 1, USE_ESSENTIAL = 2 };
 
-static char *endpoint_key(const char *ns, const char *node, const struct ip *ip)
+/* Includes the target, because all pods on the host network have the same IP. */
+static char *endpoint_key(const char *ns, const char *node, const struct ip *ip, uint32_t target)
 {
 	char text[IP_STR_MAX];
 
-	return xasprintf("%s/%s/%s", ns, node, ip_format(ip, text));
+	return xasprintf("%s/%s/%s/%u", ns, node, ip_format(ip, text), target);
 }
 
 /* Fills `uses` with the enum use bits of each endpoint on r->nodes, by endpoint_key(). */
@@ -238,8 +239,8 @@ static void find_uses(const struct readiness *r, struct table *uses)
 			if (!*slice->service_name || ep.address.family == IP_NONE ||
 			    !table_find(&r->nodes, ep.node_name))
 				continue;
-			_cleanup_free_ char *key =
-				endpoint_key(slice->obj.meta.namespace, ep.node_name, &ep.address);
+			_cleanup_free_ char *key = endpoint_key(
+				slice->obj.meta.namespace, ep.node_name, &ep.address, ep.target);
 
 			if (!use)
 				use = is_replaceable(r, &served, slice) ? USE_REPLACEABLE
@@ -249,20 +250,26 @@ static void find_uses(const struct readiness *r, struct table *uses)
 	}
 }
 
+static unsigned uses_find(const struct table *uses, const struct pod *pod, const struct ip *ip,
+			  uint32_t target)
+{
+	_cleanup_free_ char *key =
+		endpoint_key(pod->obj.meta.namespace, pod->node_name, ip, target);
+	const unsigned *use = table_find(uses, key);
+
+	return use ? *use : 0;
+}
+
+/* An endpoint without a targetRef may be any pod with its IP, so it can only prevent a mark. */
 static unsigned pod_uses(const struct table *uses, const struct pod *pod)
 {
 	unsigned bits = 0;
 	struct ip ip;
 
-	for (size_t i = 0; i < pod->pod_ips.n; i++) {
-		if (!ip_parse(pod->pod_ips.items[i], &ip))
-			continue;
-		_cleanup_free_ char *key =
-			endpoint_key(pod->obj.meta.namespace, pod->node_name, &ip);
-		const unsigned *use = table_find(uses, key);
-
-		bits |= use ? *use : 0;
-	}
+	for (size_t i = 0; i < pod->pod_ips.n; i++)
+		if (ip_parse(pod->pod_ips.items[i], &ip))
+			bits |= uses_find(uses, pod, &ip, endpoint_target(pod->obj.meta.name)) |
+				(uses_find(uses, pod, &ip, 0) & USE_ESSENTIAL);
 	return bits;
 }
 

@@ -155,8 +155,8 @@ static void slices_write(struct sim *s)
 			json_new("{'metadata':{'namespace':'app', 'name':%s, 'labels':{"
 				 "'kubernetes.io/service-name':%s}}, 'addressType':'IPv4', "
 				 "'endpoints':[{'addresses':[%s], 'nodeName':%s, "
-				 "'conditions':{'ready':%p}}]}",
-				 ip, service, ip, name_of(s, node),
+				 "'targetRef':{'name':%s}, 'conditions':{'ready':%p}}]}",
+				 ip, service, ip, name_of(s, node), ip,
 				 json_boolean(!s->nodes[node].marked[pod])));
 	}
 	s->slices_due = USEC_NEVER;

@@ -141,9 +141,12 @@ static const struct member endpoint_conditions[] = {
 	{3, PB_BOOL, .name = "terminating"},
 };
 static const struct pb_message endpoint_conditions_message = MESSAGE(endpoint_conditions);
+static const struct member reference[] = {{3, PB_STRING, .name = "name"}};
+static const struct pb_message reference_message = MESSAGE(reference);
 static const struct member endpoint[] = {
 	{1, PB_STRING, true, "addresses"},
 	{2, PB_MESSAGE, false, "conditions", &endpoint_conditions_message},
+	{4, PB_MESSAGE, false, "targetRef", &reference_message},
 	{5, PB_MAP, .name = "topology"}, /* v1beta1 */
 	{6, PB_STRING, .name = "nodeName"},
 };

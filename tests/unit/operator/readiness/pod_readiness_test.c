@@ -65,15 +65,26 @@ struct fixture {
 	struct readiness r;
 };
 
-static void put_slice(struct fixture *f, const char *service, const char *node, const char *ip,
-		      bool ready, const char *port)
+/* Adds an EndpointSlice with one endpoint. `pod` is its targetRef, or NULL. */
+static void put_slice_of(struct fixture *f, const char *pod, const char *service, const char *node,
+			 const char *ip, bool ready, const char *port)
 {
+	_cleanup_(buf_fini) struct buf target = {0};
+
+	if (pod)
+		buf_printf(&target, "'targetRef':{'kind':'Pod', 'name':'%s'}, ", pod);
 	put(f->cache, API_ENDPOINTSLICE,
 	    "{'metadata':{'namespace':'ns', 'name':'%s-%s', "
 	    "'labels':{'kubernetes.io/service-name':'%s'}}, 'addressType':'%s', 'ports':[%s], "
-	    "'endpoints':[{'addresses':['%s'], 'nodeName':'%s', 'conditions':{'ready':%s}}]}",
-	    service, ip, service, strchr(ip, ':') ? "IPv6" : "IPv4", port, ip, node,
-	    ready ? "true" : "false");
+	    "'endpoints':[{%s'addresses':['%s'], 'nodeName':'%s', 'conditions':{'ready':%s}}]}",
+	    service, ip, service, strchr(ip, ':') ? "IPv6" : "IPv4", port, buf_str(&target), ip,
+	    node, ready ? "true" : "false");
+}
+
+static void put_slice(struct fixture *f, const char *service, const char *node, const char *ip,
+		      bool ready, const char *port)
+{
+	put_slice_of(f, "web", service, node, ip, ready, port);
 }
 
 static void put_report(struct fixture *f, const char *state, const char *report)
@@ -472,10 +483,31 @@ static void test_other_pods(void **state)
 	fixture_init_down(&f);
 	put_pod(f.pods, "no-service", "n0", "10.0.0.2", "'status':'True'");
 	put_pod(f.pods, "not-ready", "n0", "10.0.0.3", "'status':'False'");
-	put_slice(&f, "web", "n0", "10.0.0.3", true, HTTP);
+	put_slice_of(&f, "not-ready", "web", "n0", "10.0.0.3", true, HTTP);
 	/* A tenant's EndpointSlice claims that a pod of a live node is on the dead node. */
 	put_pod(f.pods, "elsewhere", "n2", "10.0.2.1", "'status':'True'");
-	put_slice(&f, "web", "n0", "10.0.2.1", true, HTTP);
+	put_slice_of(&f, "elsewhere", "web", "n0", "10.0.2.1", true, HTTP);
+	assert_int_equal(decide(&f), 1);
+	fixture_fini(&f);
+}
+
+/* Pods on the host network have the same IP. */
+static void test_shared_ip(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fixture_init_down(&f);
+	put_pod(f.pods, "no-service", "n0", "10.0.0.1", "'status':'True'");
+	assert_int_equal(decide(&f), 1);
+	put_pod(f.pods, "single", "n0", "10.0.0.1", "'status':'True'");
+	put_slice_of(&f, "single", "single", "n0", "10.0.0.1", true, HTTP);
+	assert_int_equal(decide(&f), 1);
+
+	/* An endpoint without a targetRef can only protect the pods that have its IP. */
+	put_slice_of(&f, NULL, "manual", "n0", "10.0.0.1", true, HTTP);
+	assert_int_equal(decide(&f), 0);
+	put_slice_of(&f, NULL, "manual", "n1", "10.0.1.1", true, HTTP);
 	assert_int_equal(decide(&f), 1);
 	fixture_fini(&f);
 }
@@ -564,6 +596,7 @@ int main(void)
 		cmocka_unit_test(test_report_size),
 		cmocka_unit_test(test_lagging_endpoints),
 		cmocka_unit_test(test_other_pods),
+		cmocka_unit_test(test_shared_ip),
 		cmocka_unit_test(test_patch),
 		cmocka_unit_test(test_reporter),
 	};
