@@ -11,7 +11,7 @@ add_library(dataplane_view_core STATIC features.c members.c pod_ips.c view.c)
 target_link_libraries(dataplane_view_core PUBLIC dataplane_protocol_core plan_core PRIVATE warnings)
 
 add_library(dataplane STATIC dataplane.c)
-target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE ev warnings)
+target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE netlink ev warnings)
 
 # ---- in metallb-helper ----
 

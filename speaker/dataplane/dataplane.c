@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "metallb/config_state.h"
@@ -22,6 +23,7 @@
 #include "speaker/health/checks.h"
 #include "speaker/helper/channel.h"
 #include "speaker/helper/client.h"
+#include "speaker/net/sysctl.h"
 #include "speaker/plan/forwarding.h"
 
 #define STALL_TIMEOUT   (10 * USEC_PER_SEC) /* until a missing reply is reported */
@@ -176,6 +178,16 @@ static void flows_publish(struct dataplane *d, bool has_planned)
 	if (forwarding_installed(plan_context(d->o.plan)->forwarding, current) &&
 	    d->o.on_plan_input)
 		d->o.on_plan_input(d->o.user);
+}
+
+/* Tells the peers whether this node would drop the frames that they spread; see spread.c. */
+static void rp_filter_publish(struct dataplane *d)
+{
+	const struct health_node *self = health_self(plan_context(d->o.plan)->health);
+	const char *link = links_name(d->o.links, links_find_by_subnet(d->o.links, &self->addr));
+	int all = sysctl_read("all", "rp_filter"), own = sysctl_read(link, "rp_filter");
+
+	plan_set_flag(d->o.plan, FLAG_STRICT_RP_FILTER, MAX(all, own) == 1);
 }
 
 static void pass_end(struct dataplane *d)
@@ -375,6 +387,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	}
 	d->pass_start = now;
+	if (d->features.flows == FLOWS_ALWAYS)
+		rp_filter_publish(d);
 	if (now >= d->features.poll_at)
 		request_send(d, &(struct dataplane_request){DATAPLANE_POLL,
 							    d->features.flows != FLOWS_OFF});

@@ -50,7 +50,7 @@ static void add_sets(struct nft *n)
 	const struct layout *l = flow_layout(n);
 	uint32_t service = TYPE_CONCAT(l->type, TYPE_PORT),
 		 dynamic = NFT_SET_EVAL | NFT_SET_TIMEOUT;
-	uint32_t connection = service << 12 | service;
+	uint32_t connection = CONNECTION_TYPE(l->type);
 	const struct nft_set sets[] = {
 		{SET_SERVICES, 0, service, l->service, 0, 0, 0},
 		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},

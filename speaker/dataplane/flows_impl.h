@@ -17,6 +17,9 @@
 
 #define FLAG_FIN 0x01
 #define FLAG_SYN 0x02
+#define FLAG_ACK 0x10
+
+#define CONNECTION_TYPE(ip) TYPE_CONCAT(TYPE_CONCAT(TYPE_CONCAT(ip, TYPE_PORT), ip), TYPE_PORT)
 
 /* Conntrack state bits; see the kernel's nft_ct.c. */
 #define STATE_INVALID     1u

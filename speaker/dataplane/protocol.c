@@ -85,6 +85,7 @@ static void put_peer(struct buf *out, const struct flow_peer *p)
 	field_put_ip(out, &p->remote);
 	field_put_u32(out, p->n_macs);
 	buf_add(out, p->macs, p->n_macs * sizeof(*p->macs));
+	field_put_u8(out, p->strict_rp_filter);
 }
 
 static void put_gateways(struct buf *out, const struct dataplane_view *v)
@@ -100,6 +101,11 @@ static void put_gateways(struct buf *out, const struct dataplane_view *v)
 		field_put_u32(out, g->ifindex);
 		field_put_string(out, g->interface);
 		field_put_string(out, g->pool);
+		field_put_u32(out, g->n_subnets);
+		for (size_t i = 0; i < g->n_subnets; i++) {
+			field_put_ip(out, &g->subnets[i].ip);
+			field_put_u8(out, g->subnets[i].len);
+		}
 	}
 }
 
@@ -265,8 +271,22 @@ static void take_peer(struct rd *r, struct flow_peer *p)
 	p->remote = field_take_ip(r);
 	p->n_macs = field_take_u32(r, FLOW_MACS_MAX);
 	rd_copy(r, p->macs, p->n_macs * sizeof(*p->macs));
+	p->strict_rp_filter = field_take_u8(r, true);
 	require(r, p->local.family == p->remote.family);
 	require(r, p->remote.family == IP_NONE || p->n_macs > 0);
+}
+
+static void take_subnets(struct rd *r, struct arena *a, struct return_gateway *g)
+{
+	g->n_subnets = take_count(r, 6);
+	struct prefix *subnets = arena_calloc(a, g->n_subnets, sizeof(*subnets));
+
+	for (size_t i = 0; i < g->n_subnets; i++) {
+		subnets[i].ip = field_take_ip(r);
+		subnets[i].len = field_take_u8(r, IP_BITS(g->ip.family));
+		require(r, subnets[i].ip.family == g->ip.family && subnets[i].len > 0);
+	}
+	g->subnets = subnets;
 }
 
 static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *v)
@@ -287,6 +307,7 @@ static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *
 
 		memcpy(g->interface, interface, strlen(interface));
 		g->pool = field_take_string(r, ANY_LENGTH);
+		take_subnets(r, a, g);
 		require(r, ip_is_global_unicast(&g->ip) && g->prefix_len > 0 && g->ifindex > 0 &&
 				   *interface);
 	}

@@ -2,8 +2,10 @@
 /*
  * Marks the replies that a routing rule (routes.h) sends to a return gateway. Chains:
  *
- *	prerouting	before DNAT; dispatches to the next two
- *	arrival, track	set the connection mark if the client is outside this node
+ *	prerouting	before DNAT; dispatches to the others
+ *	arrival		finds out whether the client has come through the gateway
+ *	from-peer	the same for a packet that another node has spread or copied
+ *	track		sets the connection mark
  *	tracked		gives a reply the packet mark of its VIP's gateway
  *	output		the same for the node's own packets, such as ICMP errors and echo replies
  *	postrouting	clears the packet mark, which a tunnel would copy to its outer packet
@@ -15,14 +17,19 @@
 
 #include <linux/netfilter/nf_conntrack_tuple_common.h>
 
+#include "speaker/dataplane/flows_impl.h"
 #include "speaker/dataplane/routes.h"
 #include "speaker/dataplane/tables.h"
 
 #define PRIORITY (-160) /* after conntrack, and before flow forwarding, which sends resets */
 #define REG      NFT_REG32_00
 
-#define SET_VIPS  "vips"
-#define SET_PORTS "ports" /* of VIPs that are node IPs, whose other traffic must keep its path */
+#define SET_VIPS   "vips"
+#define SET_PORTS  "ports"  /* of VIPs that are node IPs, whose other traffic must keep its path */
+#define SET_DIRECT "direct" /* unknown connections that have just arrived without the gateway */
+
+#define DIRECT_MS  2000 /* outlasts the search for a connection's node */
+#define DIRECT_MAX 65536
 
 /* The connection mark. No slot has this value, so it routes nothing if it is copied to a packet. */
 #define TRACKED (RETURN_MARK + RETURN_SLOTS)
@@ -79,30 +86,52 @@ static void add_hooks(struct nft *n, const struct nft_family *f)
 	add_unmark(n, "postrouting");
 }
 
-static void track_link(struct nft *n, uint32_t ifindex)
+/*
+ * Only the gateway's clients are spread. Among the copies of flow forwarding, only the denial of a
+ * segment that this node has just received starts a connection.
+ */
+static void add_from_peer(struct nft *n)
 {
-	if (!ifindex)
-		return;
 	nft_rule_begin(n, "arrival");
-	nft_meta(n, NFT_META_IIF, REG);
-	nft_cmp(n, true, REG, &ifindex, sizeof(ifindex));
+	flow_load_sender(n);
+	nft_lookup(n, SET_NODES, true, REST, 0);
+	nft_rule_end_with(n, NFT_GOTO, "from-peer");
+
+	nft_rule_begin(n, "from-peer");
+	flow_match_state(n, STATE_NEW);
+	flow_load_connection(n);
+	nft_lookup(n, SET_DIRECT, false, REG, 0);
 	nft_rule_end_with(n, NFT_GOTO, "track");
 }
 
 /*
- * A local pod must get its replies directly. Whatever the CNI plugin, its packets arrive on the
- * interface that leads back to it, and that interface has neither a node IP nor a return gateway.
+ * Ends the chain "arrival", for the packets from other interfaces than the gateway's. If the route
+ * to the client uses that interface, as for a pod, the replies need no gateway. Otherwise, it may
+ * be a second interface on the gateway's network.
  */
-static void add_arrival(struct nft *n, const struct dataplane_view *v)
+static void add_other_interfaces(struct nft *n, const struct nft_family *f,
+				 const struct dataplane_view *v)
 {
-	track_link(n, v->node_links[0]);
-	if (v->node_links[1] != v->node_links[0])
-		track_link(n, v->node_links[1]);
+	uint32_t node_link = v->node_links[ip_family_index(f->ip)];
+
 	nft_rule_begin(n, "arrival");
+	nft_meta(n, NFT_META_IIF, REG);
+	nft_cmp(n, false, REG, &node_link, sizeof(node_link));
 	nft_fib(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF, REG);
 	nft_cmp(n, true, REG, &(uint32_t){0}, sizeof(uint32_t));
 	nft_rule_end_with(n, NFT_GOTO, "track");
 
+	nft_rule_begin(n, "arrival");
+	flow_match_state(n, STATE_NEW);
+	nft_match_protocol(n, true, IPPROTO_TCP);
+	flow_match_flag(n, FLAG_ACK);
+	flow_load_connection(n);
+	nft_dynset(n, SET_DIRECT, NFT_DYNSET_OP_UPDATE, REG, 0, DIRECT_MS);
+	nft_rule_end(n);
+}
+
+static void add_track(struct nft *n)
+{
 	nft_rule_begin(n, "track");
 	ruleset_match_lease(n, true);
 	nft_ct(n, NFT_CT_MARK, REG);
@@ -112,15 +141,33 @@ static void add_arrival(struct nft *n, const struct dataplane_view *v)
 	nft_rule_end(n);
 }
 
-static void add_rules(struct nft *n, const struct nft_family *f, const struct dataplane_view *v)
+static void add_rules(struct nft *n, const struct nft_family *f)
 {
 	nft_add_set(n, &(struct nft_set){SET_VIPS, 0, f->type, f->len});
 	nft_add_set(n, &(struct nft_set){SET_PORTS, 0, PORT_KEY_TYPE(f), PORT_KEY_LEN(f)});
+	nft_add_set(n, &(struct nft_set){SET_NODES, 0, TYPE_ETHER, MAC_LEN});
+	nft_add_set(n, &(struct nft_set){SET_DIRECT, NFT_SET_EVAL | NFT_SET_TIMEOUT,
+					 CONNECTION_TYPE(f->type), flow_layout(n)->connection,
+					 .size = DIRECT_MAX});
 	nft_add_chain(n, "arrival");
+	nft_add_chain(n, "from-peer");
 	nft_add_chain(n, "track");
 	nft_add_chain(n, "tracked");
 	add_hooks(n, f);
-	add_arrival(n, v);
+	add_from_peer(n);
+	add_track(n);
+}
+
+static void add_peers(struct ruleset *rules, const struct dataplane_view *v)
+{
+	for (size_t i = 0; i < v->n_peers; i++) {
+		for (size_t k = 0; k < v->peers[i].n_macs; k++) {
+			struct set_key key = {MAC_LEN};
+
+			memcpy(key.b, v->peers[i].macs[k].b, MAC_LEN);
+			ruleset_add_member(rules, SET_NODES, &key);
+		}
+	}
 }
 
 static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_family *f,
@@ -131,7 +178,13 @@ static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_f
 
 	snprintf(set, sizeof(set), "table-%u", route->table);
 	nft_add_set(n, &(struct nft_set){set, 0, f->type, f->len});
-	track_link(n, route->ifindex);
+	nft_rule_begin(n, "arrival");
+	nft_meta(n, NFT_META_IIF, REG);
+	nft_cmp(n, true, REG, &route->ifindex, sizeof(route->ifindex));
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->destination, f->len, REG);
+	nft_lookup(n, set, true, REG, 0);
+	nft_rule_end_with(n, NFT_GOTO, "track");
+
 	nft_rule_begin(n, "tracked");
 	nft_ct(n, NFT_CT_DIRECTION, REG);
 	nft_cmp(n, true, REG, &(uint8_t){IP_CT_DIR_REPLY}, 1);
@@ -167,10 +220,13 @@ struct ruleset *return_build(const struct dataplane_view *v, const struct routes
 				continue;
 			if (!n) {
 				n = ruleset_add_family(rules, f->nfproto);
-				add_rules(n, f, v);
+				add_rules(n, f);
+				add_peers(rules, v);
 			}
 			add_gateway(rules, n, f, v, &plan->entries[i]);
 		}
+		if (n)
+			add_other_interfaces(n, f, v);
 	}
 	return ruleset_finish(rules);
 }

@@ -157,6 +157,9 @@ static void slot_assign(struct routes *plan, const struct dataplane_view *v,
 	*owner = g->ip;
 	entry_add(plan, (struct route_entry){rule.table, .ifindex = g->ifindex,
 					     .to = prefix_of(&g->ip, g->prefix_len)});
+	for (size_t i = 0; i < g->n_subnets; i++)
+		entry_add(plan, (struct route_entry){rule.table, .ifindex = g->ifindex,
+						     .to = g->subnets[i]});
 	entry_add(plan,
 		  (struct route_entry){rule.table, .ifindex = g->ifindex, .to = any, .via = g->ip});
 	entry_add(plan, rule);

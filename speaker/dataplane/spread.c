@@ -110,6 +110,16 @@ static void match_family(struct nft *n, const struct family *f)
 	nft_cmp(n, true, REG_SCRATCH, ethertype, 2);
 }
 
+/* Adds a rule that delivers a packet locally unless it has arrived on this interface. */
+static void require_interface(struct nft *n, const char *chain, uint32_t ifindex)
+{
+	nft_rule_begin(n, chain);
+	nft_meta(n, NFT_META_IIF, REG_SCRATCH);
+	nft_cmp(n, false, REG_SCRATCH, &ifindex, sizeof(ifindex));
+	nft_count(n, spread_counter_names[SPREAD_LOCAL]);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
+}
+
 /* ---- chains ---- */
 
 static void add_fragments(struct nft *n)
@@ -210,6 +220,9 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 		return;
 	node_chain(f, i, chain);
 	nft_add_chain(n, chain);
+	/* The peer's route to a client on another network would not pass its reverse path check. */
+	if (node->strict_rp_filter && f->nft->ip == IP_V4)
+		require_interface(n, chain, ifindex);
 	mark_add_clamp_rule(n, chain);
 	nft_rule_begin(n, chain);
 	nft_count(n, spread_counter_names[SPREAD_FORWARDED]);
@@ -224,9 +237,9 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 /* VIPs with the same distribution of pods over nodes. */
 struct group {
 	const struct family *f;
-	const struct dataplane_vip *vip; /* the group's first VIP */
-	struct announce_share *shares;   /* only the reachable nodes */
-	size_t *nodes;                   /* per share: an index into the peers, or SELF */
+	unsigned gateway_link;         /* see gateway_link() */
+	struct announce_share *shares; /* only the reachable nodes */
+	size_t *nodes;                 /* per share: an index into the peers, or SELF */
 	size_t n;
 	char chain[NAME_MAX_], buckets[NAME_MAX_];
 };
@@ -242,12 +255,21 @@ static size_t node_find(const struct dataplane_view *v, const struct family *f, 
 	return v->n_peers;
 }
 
+/* Returns the ifindex of the interface that leads to the VIP's return gateway, or 0. */
+static unsigned gateway_link(const struct dataplane_view *v, const struct dataplane_vip *vip)
+{
+	for (size_t i = 0; i < v->n_gateways; i++)
+		if (ip_eq(&v->gateways[i].ip, &vip->gateway))
+			return v->gateways[i].ifindex;
+	return 0;
+}
+
 static struct group *group_new(const struct dataplane_view *v, const struct dataplane_vip *vip,
 			       size_t number, struct arena *a)
 {
 	struct group *g = arena_alloc(a, sizeof(*g));
 
-	*g = (struct group){.f = family_of(&vip->ip), .vip = vip};
+	*g = (struct group){family_of(&vip->ip), gateway_link(v, vip)};
 	g->shares = arena_calloc(a, vip->n_shares, sizeof(*g->shares));
 	g->nodes = arena_calloc(a, vip->n_shares, sizeof(*g->nodes));
 	for (size_t i = 0; i < vip->n_shares; i++) {
@@ -288,16 +310,12 @@ static void add_pick(struct nft *n, const struct group *g, bool error)
 {
 	const struct family *f = g->f;
 	const struct offsets *p = error ? &f->inner_from : &f->from;
-	uint32_t len = f->nft->len;
 
 	nft_rule_begin(n, g->chain);
 	nft_match_protocol(n, error, f->nft->icmp);
 	nft_payload(n, p->base, p->address, f->nft->len, REG_KEY);
-	if (!has_affinity(g->vip->service)) {
-		nft_payload(n, p->port_base, p->port, 2, REG_KEY + f->nft->len / 4);
-		len += 4;
-	}
-	nft_jhash(n, REG_KEY, len, SPREAD_BUCKETS, REG_BUCKET);
+	nft_payload(n, p->port_base, p->port, 2, REG_KEY + f->nft->len / 4);
+	nft_jhash(n, REG_KEY, f->nft->len + 4, SPREAD_BUCKETS, REG_BUCKET);
 	nft_lookup_goto(n, g->buckets, REG_BUCKET);
 	nft_rule_end(n);
 }
@@ -308,6 +326,9 @@ static void add_group(struct nft *n, const struct group *g)
 					 0, SPREAD_BUCKETS});
 	fill_buckets(n, g);
 	nft_add_chain(n, g->chain);
+	/* A peer would send the replies to the gateway, wherever the client is. */
+	if (g->gateway_link)
+		require_interface(n, g->chain, g->gateway_link);
 	add_pick(n, g, false);
 	add_pick(n, g, true);
 	nft_rule_begin(n, g->chain);
@@ -315,9 +336,10 @@ static void add_group(struct nft *n, const struct group *g)
 	nft_rule_end(n);
 }
 
-static void group_key(const struct dataplane_vip *vip, struct buf *key)
+static void group_key(const struct dataplane_view *v, const struct dataplane_vip *vip,
+		      struct buf *key)
 {
-	buf_printf(key, "%d %d", vip->ip.family, has_affinity(vip->service));
+	buf_printf(key, "%d %u", vip->ip.family, gateway_link(v, vip));
 	for (size_t i = 0; i < vip->n_shares; i++)
 		buf_printf(key, " %s %u", vip->shares[i].node, vip->shares[i].pods);
 }
@@ -330,7 +352,7 @@ static const struct group *group_get(struct nft *n, const struct dataplane_view 
 	_cleanup_(buf_fini) struct buf key = {0};
 	struct group *g;
 
-	group_key(vip, &key);
+	group_key(v, vip, &key);
 	g = table_find(groups, buf_str(&key));
 	if (g || table_count(groups) == SPREAD_GROUPS_MAX)
 		return g;
@@ -340,9 +362,10 @@ static const struct group *group_get(struct nft *n, const struct dataplane_view 
 	return g;
 }
 
+/* Each change of the shares rehashes some clients, which would end their session affinity. */
 static bool is_spread(const struct dataplane_vip *vip)
 {
-	return vip->n_shares > 0;
+	return vip->n_shares > 0 && !has_affinity(vip->service);
 }
 
 /*

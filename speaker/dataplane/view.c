@@ -88,7 +88,8 @@ static size_t add_peers(struct dataplane_view *v, const struct view_sources *fro
 			continue;
 		struct node_ips node = node_ips(from, m->name, a);
 		struct flow_peer p = {m->name, node_ip(node, IP_V4, links),
-				      node_ip(node, IP_V6, links)};
+				      node_ip(node, IP_V6, links),
+				      .strict_rp_filter = m->strict_rp_filter};
 
 		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v4);
 		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v6);
@@ -165,7 +166,8 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 		const struct flow_peer *p = &v->peers[i];
 		const struct ip ips[] = {p->v4, p->v6, p->local, p->remote};
 
-		buf_printf(&b, "peer %s %u %u\n", p->name, p->ifindex4, p->ifindex6);
+		buf_printf(&b, "peer %s %u %u %d\n", p->name, p->ifindex4, p->ifindex6,
+			   p->strict_rp_filter);
 		buf_add(&b, ips, sizeof(ips));
 		buf_add(&b, p->macs, p->n_macs * sizeof(*p->macs));
 	}
@@ -195,6 +197,21 @@ static void gateway_report(const struct return_gateway *g, enum gateway_state st
 		    g->ip.family == IP_V4 ? "IPv4" : "IPv6", buf_str(&text));
 }
 
+static void gateway_add_subnets(struct return_gateway *g, const struct links *links,
+				struct arena *a)
+{
+	_cleanup_(buf_fini) struct buf found = {0};
+	struct prefix subnet;
+	struct ip ip;
+
+	for (size_t pos = 0; links_address_next(links, g->ifindex, &pos, &ip, &subnet);)
+		if (ip.family == g->ip.family && subnet.len < IP_BITS(ip.family) &&
+		    !prefix_contains(&subnet, &g->ip))
+			buf_add(&found, &subnet, sizeof(subnet));
+	g->n_subnets = found.len / sizeof(subnet);
+	g->subnets = found.len ? arena_memdup(a, found.data, found.len) : NULL;
+}
+
 void view_add_gateways(struct dataplane_view *v, const struct config *config,
 		       const struct links *links, struct arena *a, json_object *problems)
 {
@@ -210,6 +227,7 @@ void view_add_gateways(struct dataplane_view *v, const struct config *config,
 		enum gateway_state state = return_gateway_select(listed->ips, listed->n, links, &g);
 
 		g.pool = pool->name;
+		gateway_add_subnets(&g, links, a);
 		if (!gateways)
 			v->gateways = gateways = arena_calloc(a, n, sizeof(*gateways));
 		/* The rules outlast a loss of carrier, so that a short one changes nothing. */

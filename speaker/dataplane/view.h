@@ -44,6 +44,7 @@ struct flow_peer {
 	size_t n_macs;
 	/* If `remote` is set, macs[0] is the peer's MAC address in the tunnel. */
 	struct mac macs[FLOW_MACS_MAX];
+	bool strict_rp_filter; /* on the interface that has `v4` */
 };
 
 struct dataplane_view {

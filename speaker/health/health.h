@@ -45,6 +45,7 @@ enum node_flag {
 	FLAG_NODE_STOPPING = 8,
 	FLAG_FORWARDS_ON_DEMAND =
 		16, /* The node installs flow forwarding rules when a peer asks for them. */
+	FLAG_STRICT_RP_FILTER = 32, /* The interface with the node IP has rp_filter=1. */
 };
 
 /* The status that a speaker publishes about its own node, in a RECORD_STATUS record. */

@@ -3,7 +3,7 @@
 add_library(links_core STATIC links.c links_routes.c netlink_parse.c return_gateway.c)
 target_link_libraries(links_core PUBLIC base api)
 
-add_library(netlink STATIC netlink.c)
+add_library(netlink STATIC netlink.c sysctl.c)
 target_link_libraries(netlink PUBLIC links_core base_shell ev PRIVATE PkgConfig::MNL)
 
 add_library(netlink_datagram STATIC netlink_datagram.c)

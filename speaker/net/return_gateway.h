@@ -15,6 +15,8 @@ struct return_gateway {
 	unsigned prefix_len, ifindex; /* of this node's address in the gateway's subnet */
 	char interface[NL_NAME_MAX];
 	const char *pool;
+	const struct prefix *subnets; /* the interface's other subnets; set by the data plane */
+	size_t n_subnets;
 };
 
 /* Whether this node can send packets to a gateway, from best to worst. */

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/publisher.h"
 
-#include <errno.h>
 #include <string.h>
 
-#include "metallb/file.h"
 #include "metallb/json.h"
-#include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/netlink_request.h"
+#include "speaker/net/sysctl.h"
 #include "speaker/status/health_status.h"
 #include "speaker/status/link_down_routes.h"
 #include "speaker/status/networks.h"
@@ -33,17 +31,6 @@ struct publisher {
 
 /* ---- the kernel's state ---- */
 
-static int read_sysctl(const char *interface, const char *name)
-{
-	_cleanup_free_ char *path = xasprintf("/proc/sys/net/ipv4/conf/%s/%s", interface, name);
-	_cleanup_(buf_fini) struct buf text = {0};
-	int r = file_read(path, 32, &text);
-
-	if (r < 0 && r != -ENOENT) /* ENOENT: the interface has just been deleted */
-		log_warn("failed to read sysctl", "path", path, "error", strerror(-r), NULL);
-	return r < 0 ? 0 : (int)strtol(buf_str(&text), NULL, 10);
-}
-
 static unsigned find_route(const struct ip *to, unsigned vrf)
 {
 	struct nl_event route;
@@ -51,7 +38,7 @@ static unsigned find_route(const struct ip *to, unsigned vrf)
 	return netlink_get_route(to, &(struct ip){0}, vrf, &route) ? route.ifindex : 0;
 }
 
-static const struct kernel_view kernel = {read_sysctl, find_route};
+static const struct kernel_view kernel = {sysctl_read, find_route};
 
 /* ---- the report ---- */
 

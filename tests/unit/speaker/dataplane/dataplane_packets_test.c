@@ -469,10 +469,8 @@ static void install_spread(void)
 	static const struct announce_share shares[] = {{"peer1", 1}, {"peer2", 1}};
 	size_t skipped;
 
-	for (size_t i = 0; i < f.view.n_vips; i++) {
-		f.vips[i].shares = shares;
-		f.vips[i].n_shares = ARRAY_SIZE(shares);
-	}
+	f.vips[0].shares = shares;
+	f.vips[0].n_shares = ARRAY_SIZE(shares);
 	install(&spread_table, spread_build(&f.view, &skipped));
 }
 
@@ -524,10 +522,29 @@ static void test_spread(void **state)
 
 static void test_spread_with_affinity(void **state)
 {
+	size_t skipped;
+
 	(void)state;
 	fixture_add(&f, wire_address(VIP), PORTS(80) ",'sessionAffinity':'ClientIP'", PORTS(8080));
+	f.vips[0].shares = &(struct announce_share){"peer1", 1};
+	f.vips[0].n_shares = 1;
+	assert_null(spread_build(&f.view, &skipped));
+}
+
+/* A strict peer gets only the IPv4 packets that have arrived on the interface that leads to it. */
+static void test_spread_with_strict_rp_filter(void **state)
+{
+	(void)state;
+	fixture_add(&f, wire_address(VIP), PORTS(80), PORTS(8080));
+	peers[0].strict_rp_filter = peers[1].strict_rp_filter = true;
 	install_spread();
-	assert_int_equal(count_first_peer() % 32, 0);
+	assert_in_range(count_first_peer(), 8, 24);
+	peers[0].ifindex4 = peers[1].ifindex4 = if_nametoindex("lo");
+	install_spread();
+	if (ipv6)
+		assert_in_range(count_first_peer(), 8, 24);
+	else
+		EXPECT("SYN client:1000 > vip:80 via router", SYN, CLIENT, 1000, VIP, 80);
 }
 
 /*
@@ -537,8 +554,11 @@ static void test_spread_with_affinity(void **state)
 static void test_spread_contested_port(void **state)
 {
 	(void)state;
+	static const struct announce_share other = {"peer1", 1};
+
 	fixture_add(&f, wire_address(VIP), PORTS(80), PORTS(8080));
-	fixture_add(&f, wire_address(VIP), PORTS(80) ",'sessionAffinity':'ClientIP'", PORTS(8080));
+	fixture_add(&f, wire_address(VIP), PORTS(80), PORTS(8080))->shares = &other;
+	f.vips[1].n_shares = 1;
 	install_spread();
 	assert_in_range(count_first_peer(), 8, 24);
 }
@@ -562,6 +582,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_tunnel_port_is_not_forwarded, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread_with_affinity, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_spread_with_strict_rp_filter, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread_contested_port, setup, teardown),
 	};
 

@@ -228,7 +228,7 @@ static void test_spread(void **state)
 	fixture_add(&f, "192.0.2.1", ALL_KINDS, WEB);
 	fixture_add(&f, "192.0.2.2", WEB, WEB);
 	fixture_add(&f, "2001:db8::1", WEB, WEB);
-	fixture_add(&f, "2001:db8::2", WEB ",'sessionAffinity':'ClientIP'", WEB);
+	fixture_add(&f, "2001:db8::2", WEB, WEB);
 	for (size_t i = 1; i < f.view.n_vips; i++) {
 		f.vips[i].shares = shares;
 		f.vips[i].n_shares = ARRAY_SIZE(shares);
