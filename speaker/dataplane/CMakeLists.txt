@@ -16,16 +16,16 @@ target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE
 # ---- in metallb-helper ----
 
 # The desired nftables rules and the netlink messages that install them. No I/O.
-add_library(dataplane_core STATIC bypass.c bypass_rules.c conntrack.c flows.c flow_copies.c
-  flow_errors.c flow_rules.c flow_tunnel.c mark.c nft.c buckets.c return.c routes.c ruleset.c
-  sources.c spread.c vips.c)
+add_library(dataplane_core STATIC bypass.c bypass_rules.c clients.c conntrack.c flows.c
+  flow_copies.c flow_errors.c flow_rules.c flow_tunnel.c mark.c nft.c buckets.c return.c routes.c
+  ruleset.c sources.c spread.c vips.c)
 target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL
   PkgConfig::MNL m warnings)
 
 add_library(dataplane_kernel STATIC host.c ifindex.c nfnetlink.c proxy.c reconciler.c routing.c
-  selftest.c sweep.c vxlan.c)
+  selftest.c sweep.c tickle.c vxlan.c)
 target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell netlink_datagram PRIVATE
-  netlink_request PkgConfig::NFTNL PkgConfig::MNL ev warnings)
+  health_core netlink_request PkgConfig::NFTNL PkgConfig::MNL ev warnings)
 
 add_library(dataplane_server STATIC server.c)
 target_link_libraries(dataplane_server PUBLIC dataplane_kernel helper_io PRIVATE ev warnings)

@@ -1,33 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/dataplane/conntrack.h"
 
+#include "speaker/dataplane/attributes.h"
 #include "speaker/dataplane/ruleset.h"
 
 #include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
-
-#define HEADERS_LEN (sizeof(struct nlmsghdr) + sizeof(struct nfgenmsg))
-
-struct span {
-	const uint8_t *data; /* NULL: absent */
-	size_t len;
-};
-
-/* Returns the payload of an attribute in a list of attributes. */
-static struct span find(struct span list, uint16_t type)
-{
-	for (size_t at = 0; at < list.len;) {
-		const struct nlattr *a = (const void *)(list.data + at);
-
-		if (!mnl_attr_ok(a, (int)(list.len - at)))
-			break;
-		if (mnl_attr_get_type(a) == type)
-			return (struct span){mnl_attr_get_payload(a), mnl_attr_get_payload_len(a)};
-		at += (a->nla_len + 3u) & ~3u;
-	}
-	return (struct span){0};
-}
 
 static bool add_field(struct set_key *key, struct span field, size_t len)
 {
@@ -39,16 +18,19 @@ static bool add_field(struct set_key *key, struct span field, size_t len)
 
 static bool is_stale(struct span attributes, bool v4, const struct table *stale, usec_t now)
 {
-	struct span original = find(attributes, CTA_TUPLE_ORIG);
-	struct span reply_ips = find(find(attributes, CTA_TUPLE_REPLY), CTA_TUPLE_IP);
-	struct span ips = find(original, CTA_TUPLE_IP), ports = find(original, CTA_TUPLE_PROTO);
-	struct span protocol = find(ports, CTA_PROTO_NUM), status = find(attributes, CTA_STATUS);
+	struct span original = span_find(attributes, CTA_TUPLE_ORIG);
+	struct span reply_ips = span_find(span_find(attributes, CTA_TUPLE_REPLY), CTA_TUPLE_IP);
+	struct span ips = span_find(original, CTA_TUPLE_IP),
+		    ports = span_find(original, CTA_TUPLE_PROTO);
+	struct span protocol = span_find(ports, CTA_PROTO_NUM),
+		    status = span_find(attributes, CTA_STATUS);
 	struct set_key key = {0};
 	size_t len = v4 ? 4 : 16;
 
-	if (!add_field(&key, find(ips, v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST), len) ||
-	    !add_field(&key, protocol, 1) || !add_field(&key, find(ports, CTA_PROTO_DST_PORT), 2) ||
-	    !add_field(&key, find(reply_ips, v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), len) ||
+	if (!add_field(&key, span_find(ips, v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST), len) ||
+	    !add_field(&key, protocol, 1) ||
+	    !add_field(&key, span_find(ports, CTA_PROTO_DST_PORT), 2) ||
+	    !add_field(&key, span_find(reply_ips, v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), len) ||
 	    status.len != 4)
 		return false;
 	const usec_t *udp_moves_at = table_find_n(stale, key.b, key.len);

@@ -10,6 +10,7 @@
 
 #define CONFIRMED_MS 500 /* how long a peer's claim or denial is valid */
 #define KNOWN_MS     60000
+#define CLIENT_MS    86400000 /* kube-proxy's conntrack timeout for an established connection */
 #define CHAIN_MAX    32
 
 /* After the filters, and before IPVS (98) takes the packet. */
@@ -35,6 +36,13 @@ static void add_reply(struct nft *n)
 	flow_load_connection(n);
 	nft_lookup(n, SET_FLOODED, false, NFT_REG32_00, 0);
 	nft_rule_end_with(n, NF_DROP, NULL);
+
+	/* An update would keep the old numbers. */
+	nft_rule_begin(n, "reply");
+	mark_match(n, true, MARK_REPLY);
+	flow_record_client(n, NFT_DYNSET_OP_DELETE, 0);
+	flow_record_client(n, NFT_DYNSET_OP_ADD, CLIENT_MS);
+	nft_rule_end(n);
 
 	nft_rule_begin(n, "reply");
 	flow_load_sender(n);

@@ -3,6 +3,7 @@
  * The chain of flow forwarding for the ICMP errors of path MTU discovery.
  */
 #include "speaker/dataplane/flows_impl.h"
+#include "speaker/dataplane/tables.h"
 
 #define EMBEDDED 8 /* offset of the offending packet in an ICMP error */
 
@@ -67,7 +68,8 @@ void flow_add_too_big(struct nft *n, const struct dataplane_view *v)
 	flow_return_unless_moved(n, v, "too-big");
 
 	nft_rule_begin(n, "too-big");
-	nft_limit_over(n, flow_flood_rate(n, v), flow_flood_rate(n, v));
+	nft_limit_over(n, flows_flood_rate(flow_count_reachable(n, v)),
+		       flows_flood_rate(flow_count_reachable(n, v)));
 	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
 	nft_rule_end_with(n, NF_DROP, NULL);
 

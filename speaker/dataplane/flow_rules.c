@@ -6,7 +6,12 @@
 
 #include <sys/param.h>
 
-#define TCP_FLAGS 13 /* offset in the TCP header */
+#include "speaker/dataplane/clients.h"
+#include "speaker/dataplane/tables.h"
+
+/* offsets in the TCP header */
+#define TCP_NUMBERS 4
+#define TCP_FLAGS   13
 
 /* Rate limits per VIP and second: copies to all peers together, and flooded segments. */
 #define COPY_RATE_MAX  20000
@@ -62,6 +67,13 @@ void flow_match_state(struct nft *n, uint32_t states)
 	nft_cmp(n, false, REST, &none, sizeof(none));
 }
 
+void flow_record_client(struct nft *n, enum nft_dynset_ops op, uint64_t timeout_ms)
+{
+	flow_load_connection(n);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_NUMBERS, 8, REST);
+	nft_dynset(n, SET_CLIENTS, op, NFT_REG32_00, REST, timeout_ms);
+}
+
 void flow_add_returns(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
@@ -111,9 +123,9 @@ uint32_t flow_count_reachable(const struct nft *n, const struct dataplane_view *
 	return count;
 }
 
-uint32_t flow_flood_rate(const struct nft *n, const struct dataplane_view *v)
+uint32_t flows_flood_rate(size_t n_peers)
 {
-	uint32_t rate = COPY_RATE_MAX / (flow_count_reachable(n, v) ?: 1);
+	uint32_t rate = (uint32_t)(COPY_RATE_MAX / (n_peers ?: 1));
 
 	return MIN(rate, FLOOD_RATE_MAX);
 }

@@ -24,9 +24,11 @@
 #include <stdio.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/clients.h"
 #include "speaker/dataplane/flows_impl.h"
 #include "speaker/dataplane/sources.h"
 #include "speaker/dataplane/tunnel.h"
+#include "speaker/net/timers.h"
 
 #define PRIORITY (-150) /* between conntrack (-200) and DNAT (-100) */
 
@@ -67,6 +69,8 @@ static void add_sets(struct nft *n)
 		{SET_SEARCHED, dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 		{SET_DENIED, dynamic, TYPE_CONCAT(connection, l->type), l->connection + l->len, 0,
 		 0, CONNECTIONS_MAX},
+		{SET_CLIENTS, dynamic | NFT_SET_MAP, connection, l->connection, TYPE_INTEGER, 8,
+		 CLIENTS_MAX},
 		/* the rate limit of each VIP */
 		{"flood-rates", dynamic, l->type, l->len, 0, 0, CONNECTIONS_MAX},
 	};
@@ -166,8 +170,22 @@ static void await_reply(struct nft *n, const struct dataplane_view *v)
 		   2 * reply_timeout_ms(v) + CLIENT_RTO_MS);
 }
 
+/* Resets a forwarded connection whose Service port was deleted, because no pod would. */
+static void add_deleted_port(struct nft *n)
+{
+	nft_rule_begin(n, "misdirected");
+	flow_match_flag(n, FLAG_ACK);
+	flow_load_connection(n);
+	nft_lookup(n, SET_SERVICES, false, flow_layout(n)->to, 0);
+	nft_lookup(n, SET_CLIENTS, true, NFT_REG32_00, REST);
+	ruleset_match_lease(n, true);
+	nft_tcp_reset(n);
+	nft_rule_end(n);
+}
+
 static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 {
+	add_deleted_port(n);
 	flow_add_returns(n, "misdirected");
 	flow_return_unless_moved(n, v, "misdirected");
 	nft_rule_begin(n, "misdirected");
@@ -205,7 +223,7 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 
 static void add_flood(struct nft *n, const struct dataplane_view *v)
 {
-	uint32_t rate = flow_flood_rate(n, v);
+	uint32_t rate = flows_flood_rate(flow_count_reachable(n, v));
 
 	nft_rule_begin(n, "flood");
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, flow_layout(n)->destination, flow_layout(n)->len,
@@ -228,6 +246,11 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 	 */
 	nft_dynset(n, SET_SEARCHED, NFT_DYNSET_OP_ADD, NFT_REG32_00, 0,
 		   2 * reply_timeout_ms(v) + CLIENT_RTO_MAX_MS);
+	nft_rule_end(n);
+
+	/* If no claim follows, the segment may be dropped during a pause grace. */
+	nft_rule_begin(n, "flood");
+	flow_record_client(n, NFT_DYNSET_OP_ADD, 2 * PAUSE_GRACE / USEC_PER_MSEC);
 	nft_rule_end(n);
 
 	nft_rule_begin(n, "flood");

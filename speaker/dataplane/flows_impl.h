@@ -69,6 +69,8 @@ void flow_load_sender(struct nft *n);
 void flow_match_flag(struct nft *n, uint8_t flag);
 /* Continues the open rule only if the packet has one of the STATE_* bits in `states`. */
 void flow_match_state(struct nft *n, uint32_t states);
+/* Adds the segment's connection to SET_CLIENTS, or deletes it. Ends the rule if the set is full. */
+void flow_record_client(struct nft *n, enum nft_dynset_ops op, uint64_t timeout_ms);
 
 /*
  * Adds rules that return from `chain` if the packet is not for a Service port or the table's lease
@@ -85,8 +87,6 @@ const struct ip *flow_peer_ip(const struct nft *n, const struct flow_peer *peer)
 /* Reports whether copies can be exchanged with the peer in the builder's IP family. */
 bool flow_is_reachable(const struct nft *n, const struct flow_peer *peer);
 uint32_t flow_count_reachable(const struct nft *n, const struct dataplane_view *v);
-/* Returns how many packets per second one VIP may have copied to all peers. */
-uint32_t flow_flood_rate(const struct nft *n, const struct dataplane_view *v);
 
 /* ---- flow_copies.c ---- */
 

@@ -6,7 +6,6 @@
 #define SCRATCH        NFT_REG32_14
 #define URGENT_POINTER 18 /* offset in the TCP header */
 #define ERROR_MARK     4  /* offset in the ICMP header */
-#define FLOODED_TTL    0xcf
 
 static const uint8_t mark_bits[2] = {0xc0, 0x00}, pointer_bits[2] = {0x3f, 0xff};
 

@@ -36,8 +36,9 @@ void mark_send_copy(struct nft *n, enum mark mark, uint32_t address);
 
 /*
  * A firewall can clear the urgent pointer, so a flooded segment gets a second mark: a TTL or hop
- * limit that a client's packet has only after 48 hops.
+ * limit that a client's packet has only after 48 hops. Tickle ACKs have it too.
  */
+#define FLOODED_TTL 0xcf
 void mark_set_ttl(struct nft *n);
 /* Continues the rule only if the segment has that TTL, or has lost up to 3 of it. */
 void mark_match_ttl(struct nft *n);

@@ -162,6 +162,18 @@ bool nfnetlink_exists(struct nfnetlink *nl, uint8_t family, const char *table, c
 	return exchange(nl, NETLINK_NETFILTER, head, head->nlmsg_len, NULL, NULL) == 0;
 }
 
+int nfnetlink_elements(struct nfnetlink *nl, uint8_t family, const char *table, const char *set,
+		       netlink_message_fn *each, void *user)
+{
+	alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
+	struct nlmsghdr *head =
+		nftnl_nlmsg_build_hdr(buf, NFT_MSG_GETSETELEM, family, NLM_F_DUMP, 0);
+
+	mnl_attr_put_strz(head, NFTA_SET_ELEM_LIST_TABLE, table);
+	mnl_attr_put_strz(head, NFTA_SET_ELEM_LIST_SET, set);
+	return exchange(nl, NETLINK_NETFILTER, head, head->nlmsg_len, each, user);
+}
+
 struct conntrack_request {
 	struct nlmsghdr head;
 	struct nfgenmsg all_families;

@@ -35,6 +35,10 @@ struct nfnetlink_totals {
 };
 int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink_totals *totals);
 
+/* Passes each message of the dump of a set's elements to `each`. */
+int nfnetlink_elements(struct nfnetlink *nl, uint8_t family, const char *table, const char *set,
+		       netlink_message_fn *each, void *user);
+
 /* Checks that the kernel has the conntrack netlink interface. */
 int nfnetlink_check_conntrack(struct nfnetlink *nl);
 /* Starts a dump for nfnetlink_receive(). Returns the file descriptor to poll, or -errno. */

@@ -7,7 +7,7 @@
  *	from-peer	the same for a packet that another node has spread or copied
  *	track		sets the connection mark
  *	tracked		gives a reply the packet mark of its VIP's gateway
- *	output		the same for the node's own packets, such as ICMP errors and echo replies
+ *	output		the same for the node's own packets, such as ICMP errors and tickle ACKs
  *	postrouting	clears the packet mark, which a tunnel would copy to its outer packet
  *
  * The connection mark does not identify the gateway, so connections follow a change of the pool.
@@ -31,9 +31,6 @@
 #define DIRECT_MS  2000 /* outlasts the search for a connection's node */
 #define DIRECT_MAX 65536
 
-/* The connection mark. No slot has this value, so it routes nothing if it is copied to a packet. */
-#define TRACKED (RETURN_MARK + RETURN_SLOTS)
-
 /* Continues the rule if the bits `mask` of REG equal `value`. */
 static void match_bits(struct nft *n, uint32_t mask, uint32_t value)
 {
@@ -46,7 +43,7 @@ static void tracked_rule_begin(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
 	nft_ct(n, NFT_CT_MARK, REG);
-	match_bits(n, RETURN_MARK_MASK, TRACKED);
+	match_bits(n, RETURN_MARK_MASK, RETURN_TRACKED);
 }
 
 /* Adds a rule that clears a gateway's packet mark, and leaves other programs' marks alone. */
@@ -135,7 +132,8 @@ static void add_track(struct nft *n)
 	nft_rule_begin(n, "track");
 	ruleset_match_lease(n, true);
 	nft_ct(n, NFT_CT_MARK, REG);
-	nft_bitwise(n, REG, &(uint32_t){~RETURN_MARK_MASK}, &(uint32_t){TRACKED}, sizeof(uint32_t));
+	nft_bitwise(n, REG, &(uint32_t){~RETURN_MARK_MASK}, &(uint32_t){RETURN_TRACKED},
+		    sizeof(uint32_t));
 	nft_ct_set(n, NFT_CT_MARK, REG);
 	nft_count(n, return_counter_names[0]);
 	nft_rule_end(n);
@@ -192,6 +190,14 @@ static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_f
 	nft_lookup(n, set, true, REG, 0);
 	nft_set_mark(n, RETURN_MARK_MASK, RETURN_MARK + slot);
 	nft_rule_end_with(n, NF_ACCEPT, NULL);
+
+	nft_rule_begin(n, "output");
+	nft_meta(n, NFT_META_MARK, REG);
+	match_bits(n, RETURN_MARK_MASK, RETURN_TRACKED);
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->source, f->len, REG);
+	nft_lookup(n, set, true, REG, 0);
+	nft_set_mark(n, RETURN_MARK_MASK, RETURN_MARK + slot);
+	nft_rule_end(n);
 
 	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
 		struct set_key key = key_of_ip(&vip->ip);

@@ -25,6 +25,8 @@
 #define RETURN_MARK           0x1700u
 #define RETURN_SIGNATURE_MASK 0x3f00u
 #define RETURN_MARK_MASK      0x3f1fu
+/* Marks the connections and the tickle ACKs that use a gateway. No slot has this value. */
+#define RETURN_TRACKED (RETURN_MARK + RETURN_SLOTS)
 
 struct nlmsghdr;
 

@@ -174,12 +174,17 @@ static void members_subtract(const struct ruleset *a, const struct ruleset *b, s
 	nft_flush(&n);
 }
 
+bool ruleset_same_program(const struct ruleset *a, const struct ruleset *b)
+{
+	return a && b && a->program.len == b->program.len &&
+	       memcmp(a->program.data, b->program.data, b->program.len) == 0;
+}
+
 bool ruleset_diff(const struct ruleset *from, const struct ruleset *to, struct buf *out)
 {
 	if (from == to)
 		return false;
-	if (from && to && from->program.len == to->program.len &&
-	    memcmp(from->program.data, to->program.data, to->program.len) == 0) {
+	if (ruleset_same_program(from, to)) {
 		members_subtract(from, to, out, nft_delete_element);
 		members_subtract(to, from, out, nft_add_element);
 		return false;

@@ -58,6 +58,8 @@ struct ruleset *ruleset_finish(struct ruleset *r);
 /* ---- applying ---- */
 
 size_t ruleset_family_count(const struct ruleset *r);
+/* Reports whether both rulesets exist and differ at most in their members. */
+bool ruleset_same_program(const struct ruleset *a, const struct ruleset *b);
 /*
  * Appends the messages that turn `from` into `to`, or nothing if they are equal. Returns true if
  * the messages create, replace or delete the table. A new table is inactive until its lease is

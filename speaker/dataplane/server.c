@@ -18,6 +18,7 @@
 #include "speaker/dataplane/selftest.h"
 #include "speaker/dataplane/sweep.h"
 #include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/tickle.h"
 #include "speaker/dataplane/vxlan.h"
 #include "speaker/helper/channel.h"
 
@@ -29,6 +30,7 @@ struct server {
 	struct table guarded[FEATURE_COUNT]; /* the VIPs that must not become IPs of this node */
 	struct bypass bypass;
 	struct sweep *sweep;
+	struct tickler tickler;
 	struct vxlan vxlan;
 	struct routing routing;
 	struct dataplane_status status;
@@ -61,10 +63,20 @@ static int update_vips(struct server *s, const struct dataplane_view *v, usec_t 
 	return reconciler_apply(&s->tables[FEATURE_VIPS], vips_build(v), now);
 }
 
+/*
+ * A change of the peers replaces the table. Each forwarded connection is then tickled, so that it
+ * is either claimed again or reset.
+ */
 static int update_flows(struct server *s, const struct dataplane_view *v, usec_t now)
 {
-	int r = reconciler_apply(&s->tables[FEATURE_FLOWS], flows_build(v), now);
+	struct reconciler *table = &s->tables[FEATURE_FLOWS];
+	struct ruleset *rules = flows_build(v);
 
+	if (!table->synced || !ruleset_same_program(table->installed, rules))
+		tickler_collect(&s->tickler);
+	int r = reconciler_apply(table, rules, now);
+
+	tickler_update(&s->tickler, v->peer_paused, v->n_peers);
 	if (r >= 0)
 		s->status.vxlan_error = vxlan_apply(&s->vxlan, v);
 	return r;
@@ -130,6 +142,11 @@ static void uninstall(struct server *s, enum feature_id id, usec_t now)
 		bypass_fini(&s->bypass);
 		s->status.n_bypassed = 0;
 	}
+	if (id == FEATURE_FLOWS &&
+	    nfnetlink_exists(&s->netlink, NFPROTO_IPV4, table->spec->name, NULL))
+		tickler_collect(&s->tickler);
+	if (id == FEATURE_FLOWS)
+		tickler_update(&s->tickler, false, 0);
 	/*
 	 * Delete the VXLAN interface first, because the rules filter the packets that it receives.
 	 */
@@ -278,6 +295,7 @@ void dataplane_serve(int channel, bool defaults_only)
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
 		reconciler_init(&s.tables[id], feature_tables[id], &s.netlink);
 	s.sweep = sweep_new(loop, &s.netlink, &s.bypass.stale);
+	tickler_init(&s.tickler, loop, &s.netlink);
 	s.status.inherited_flows =
 		nfnetlink_exists(&s.netlink, NFPROTO_IPV4, flows_table.name, NULL);
 	ev_io_init(&readable, on_request, channel, EV_READ);
@@ -293,6 +311,7 @@ void dataplane_serve(int channel, bool defaults_only)
 		table_fini(&s.guarded[id]);
 	}
 	sweep_free(s.sweep);
+	tickler_fini(&s.tickler);
 	selftest_free(s.selftest);
 	bypass_fini(&s.bypass);
 	vxlan_fini(&s.vxlan);

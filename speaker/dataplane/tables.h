@@ -20,6 +20,8 @@ struct ruleset *vips_build(const struct dataplane_view *v);
  * (keepConnections).
  */
 struct ruleset *flows_build(const struct dataplane_view *v);
+/* Returns how many packets per second one VIP may have copied to that many peers. */
+uint32_t flows_flood_rate(size_t n_peers);
 
 #define SPREAD_GROUPS_MAX 256 /* distinct distributions of pods over nodes */
 

@@ -10,6 +10,7 @@ void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
 {
 	struct wr w = wr_init(out->data, sizeof(out->data));
 	bool v4 = s->dst.family == IP_V4;
+	uint32_t ttl = s->ttl ?: HOP_LIMIT;
 
 	out->ethertype = v4 ? ETHERTYPE_IPV4_VALUE : ETHERTYPE_IPV6_VALUE;
 	wr_bytes(&w, s->eth_dst.b, MAC_LEN);
@@ -18,10 +19,10 @@ void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
 	if (v4) {
 		wr_u32(&w, 0x45000000 | (IPV4_LEN + TCP_LEN));
 		wr_u32(&w, 0x4000); /* don't fragment */
-		wr_u32(&w, HOP_LIMIT << 24 | PROTOCOL_TCP << 16);
+		wr_u32(&w, ttl << 24 | PROTOCOL_TCP << 16);
 	} else {
 		wr_u32(&w, 0x60000000);
-		wr_u32(&w, TCP_LEN << 16 | PROTOCOL_TCP << 8 | HOP_LIMIT);
+		wr_u32(&w, TCP_LEN << 16 | PROTOCOL_TCP << 8 | ttl);
 	}
 	size_t addresses = wr_len(&w);
 

@@ -18,6 +18,7 @@ struct tcp_segment {
 	uint16_t src_port, dst_port;
 	uint32_t seq, ack;
 	uint8_t flags;
+	uint8_t ttl; /* or hop limit; 0 stands for 16 */
 };
 
 /* Encodes the TCP segment as an Ethernet frame. The caller sets out->ifindex. */

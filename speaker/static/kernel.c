@@ -3,17 +3,14 @@
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
-#include <net/ethernet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <unistd.h>
 
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 
-#include "metallb/sockaddr.h"
 #include "speaker/dataplane/nfnetlink.h"
-#include "speaker/health/tcp.h"
+#include "speaker/dataplane/tickle.h"
 #include "speaker/net/netlink_request.h"
 #include "speaker/static/kernel_rules.h"
 
@@ -140,17 +137,6 @@ int kernel_tickle(const struct ip *vip, uint16_t port, const struct static_clien
 				  .src_port = port,
 				  .dst_port = client->port,
 				  .flags = SEGMENT_ACK};
-	struct sockaddr_storage to;
-	socklen_t len = sockaddr_from_ip(&client->ip, 0, &to);
-	int fd = socket(to.ss_family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW), r = 0;
-	struct l2_frame frame;
 
-	if (fd < 0)
-		return -errno;
-	tcp_encode(&ack, &frame);
-	if (sendto(fd, frame.data + ETHER_HDR_LEN, (size_t)frame.len - ETHER_HDR_LEN, 0,
-		   (struct sockaddr *)&to, len) < 0)
-		r = -errno;
-	close(fd);
-	return r;
+	return tickle_send(&ack, 0);
 }

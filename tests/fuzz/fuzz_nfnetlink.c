@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fuzzes the parsers for dumps of nftables counters, conntrack entries, routing rules and routes.
+ * Fuzzes the parsers for dumps of nftables counters and sets, conntrack entries, routing rules and
+ * routes.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "speaker/dataplane/clients.h"
 #include "speaker/dataplane/conntrack.h"
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/dataplane/routes.h"
@@ -39,7 +41,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	uint64_t packets[2] = {0};
 	struct nfnetlink_totals totals = {names, 2, packets, 0};
 	struct routes dump = {0};
+	struct clients clients = {0};
 
+	netlink_datagram_parse(data, len, clients_add_dumped, &clients);
+	clients_fini(&clients);
 	netlink_datagram_parse(data, len, routes_add_dumped, &dump);
 	routes_fini(&dump);
 	parse_conntrack(data, len);

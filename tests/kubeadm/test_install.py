@@ -104,7 +104,7 @@ def assert_confined(cluster):
             assert sandbox.capabilities(helper) == sandbox.NET_RAW
             if "--default-bypass=true" in pod["spec"]["containers"][0]["args"]:
                 helper = node.shell(f"cat /proc/$(pgrep -P {pid} -f 'metallb-helper bypass')/status")
-                assert sandbox.capabilities(helper) == sandbox.NET_ADMIN
+                assert sandbox.capabilities(helper) == sandbox.NET_RAW | sandbox.NET_ADMIN
         assert status["NoNewPrivs"] == "1" and int(status["Seccomp_filters"]) >= 2, "the runtime's filter and our own"
         assert re.search(r"^Max core file size +0 +0 ", text, re.MULTILINE)
         assert status["Owner"] == "0", f"{component} is dumpable"

@@ -79,7 +79,7 @@ def test_attacks_fail(lab, component):
 
 def test_only_the_helpers_have_capabilities(lab):
     speaker = lab.speaker(lab.cluster.nodes[0].name)["pid"]
-    assert capabilities_by_role(speaker) == {"speaker": 0, "sockets": NET_RAW, "data-plane": NET_ADMIN}
+    assert capabilities_by_role(speaker) == {"speaker": 0, "sockets": NET_RAW, "data-plane": NET_RAW | NET_ADMIN}
 
 
 @pytest.mark.parametrize("role", ["sockets", "data-plane"])
@@ -98,7 +98,7 @@ def test_speaker_restarts_when_a_helper_dies(lab, role):
     assert lab.wait_single_owner(lab.vip) is owner
 
 
-@pytest.mark.parametrize("enabled, helper", [(None, {"bypass": NET_ADMIN}), (False, {})], ids=["unset", "false"])
+@pytest.mark.parametrize("enabled, helper", [(None, {"bypass": NET_RAW | NET_ADMIN}), (False, {})], ids=["unset", "false"])
 def test_helpers_without_the_full_data_plane(lab, enabled, helper):
     patch(lab.cluster, {"dataPlane": {"enabled": enabled}})
     try:

@@ -9,6 +9,7 @@
 #include "speaker/dataplane/reconciler.h"
 #include "speaker/dataplane/routing.h"
 #include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/tickle.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"
@@ -72,6 +73,18 @@ static void expect_reply(enum host from, const char *name, uint16_t port, const 
 	EXPECT(want, SYN, from, source, VIP, port);
 }
 
+static void expect_tickle(uint32_t mark, const char *output)
+{
+	const struct tcp_segment ack = {.src = ip_of(wire_address(VIP)),
+					.dst = ip_of(wire_address(CLIENT)),
+					80,
+					999,
+					.flags = SEGMENT_ACK};
+
+	assert_int_equal(tickle_send(&ack, mark), 0);
+	EXPECT(output, RST, CLIENT, 1, NODE, 1);
+}
+
 static void check_paths(bool ipv6)
 {
 	wire_open(ipv6);
@@ -85,6 +98,8 @@ static void check_paths(bool ipv6)
 	expect_reply(CLIENT, "client", 80, "peer1");
 	expect_reply(CLIENT, "client", 22, "peer1");
 	expect_reply(PEER2, "peer2", 80, "peer2");
+	expect_tickle(RETURN_TRACKED, "ACK vip:80 > client:999 via peer1");
+	expect_tickle(0, "ACK vip:80 > client:999 via router");
 
 	vip->gateway = add_gateway(wire_address(PEER2));
 	vip->is_node_ip = true;
@@ -262,7 +277,10 @@ static void test_validation(void **state)
 					     {ip, 0, 2, "eth0", ""},
 					     {ip, 33, 2, "eth0", ""},
 					     {ip, 24, 0, "eth0", ""},
-					     {ip, 24, 2, "", ""}};
+					     {ip, 24, 2, "", ""},
+					     {ip, 24, 2, "eth0", "", &(struct prefix){ip, 0}, 1},
+					     {ip, 24, 2, "eth0", "",
+					      &(struct prefix){ip_of("fd00::"), 16}, 1}};
 
 	(void)state;
 	assert_true(is_accepted(good));

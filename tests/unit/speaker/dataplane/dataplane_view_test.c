@@ -293,11 +293,16 @@ static void test_hash(void **state)
 		FIELD(struct dataplane_view, node_links),
 	};
 	const struct field peer_fields[] = {
-		FIELD_TO(struct flow_peer, name, "b"), FIELD(struct flow_peer, v4),
-		FIELD(struct flow_peer, v6),           FIELD(struct flow_peer, ifindex4),
-		FIELD(struct flow_peer, ifindex6),     FIELD(struct flow_peer, local),
-		FIELD(struct flow_peer, remote),       FIELD(struct flow_peer, macs),
-		FIELD(struct flow_peer, macs[0].b[5]), FIELD(struct flow_peer, n_macs),
+		FIELD_TO(struct flow_peer, name, "b"),
+		FIELD(struct flow_peer, v4),
+		FIELD(struct flow_peer, v6),
+		FIELD(struct flow_peer, ifindex4),
+		FIELD(struct flow_peer, ifindex6),
+		FIELD(struct flow_peer, local),
+		FIELD(struct flow_peer, remote),
+		FIELD(struct flow_peer, macs),
+		FIELD(struct flow_peer, macs[0].b[5]),
+		FIELD(struct flow_peer, n_macs),
 		FIELD(struct flow_peer, strict_rp_filter),
 	};
 	uint64_t hash = view_hash_nodes(&v);
@@ -364,8 +369,7 @@ static void test_request_has_all_fields(void **state)
 		FIELD(struct flow_peer, v6),           FIELD(struct flow_peer, ifindex4),
 		FIELD(struct flow_peer, ifindex6),     FIELD(struct flow_peer, local),
 		FIELD(struct flow_peer, remote),       FIELD(struct flow_peer, macs),
-		FIELD(struct flow_peer, n_macs),
-		FIELD(struct flow_peer, strict_rp_filter),
+		FIELD(struct flow_peer, n_macs),       FIELD(struct flow_peer, strict_rp_filter),
 	};
 	const struct field vip_fields[] = {
 		FIELD(struct dataplane_vip, ip),

@@ -76,6 +76,7 @@ static const char *header_field(struct listing *l, uint32_t base, uint32_t offse
 		{"@th,0,2", "sport"},
 		{"@th,2,2", "dport"},
 		{"@th,4,4", "tcp sequence"},
+		{"@th,4,8", "tcp sequence and ackseq"},
 		{"@th,13,1", "tcp flags"},
 		{"@th,18,2", "tcp urgptr"},
 		{"@th,0,1", "icmp type"},
