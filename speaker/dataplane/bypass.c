@@ -63,12 +63,13 @@ static void add_stale(const struct selection *s, struct set_key flow, const stru
 
 	key_add(&flow, ep->address.b, IP_BITS(ep->address.family) / 8);
 	const usec_t *known = table_find_n(&s->previous->stale, flow.b, flow.len);
+	bool shut_down = strs_bsearch(&s->view->shut_down, ep->node_name);
+	bool running = strs_bsearch(&s->view->running, ep->node_name);
 
-	if (strs_bsearch(&s->view->shut_down, ep->node_name))
-		at = s->now;
-	else if (strs_bsearch(&s->view->running, ep->node_name))
-		at = USEC_NEVER;
-	b->stale_changed |= !known || at < *known;
+	if (shut_down || running)
+		at = shut_down ? s->now : USEC_NEVER;
+	/* IPVS keeps a flow with its pod while that pod replies, so sweep again when it is off. */
+	b->stale_changed |= !known || at < *known || (s->view->ipvs && shut_down && !running);
 	at = known ? MIN(*known, at) : at;
 	table_set_n(&b->stale, flow.b, flow.len, arena_memdup(b->arena, &at, sizeof(at)));
 }

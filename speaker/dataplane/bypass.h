@@ -27,7 +27,7 @@ struct bypass {
 	 * at which UDP flows leave the endpoint, or USEC_NEVER.
 	 */
 	struct table stale;
-	bool stale_changed; /* The last build added a key to `stale`, or moved a time forward. */
+	bool stale_changed; /* The last build calls for another sweep of the conntrack table. */
 	size_t n_bypassed;  /* number of bypassed ports */
 	size_t n_skipped;   /* VIPs beyond the limits; the most expensive are skipped first */
 	usec_t deadline;    /* time of the next build; USEC_NEVER if none is due */

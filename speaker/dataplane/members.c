@@ -203,6 +203,7 @@ struct member_list member_list_read(const struct health *h, struct table *absenc
 
 		if (peer->status.flags & FLAG_FLOW_FORWARDING && now < node_paused_until(peer))
 			list.paused_until = MAX(list.paused_until, node_paused_until(peer));
+		m.running = lost_only_speaker(peer);
 		m.strict_rp_filter = peer->status.flags & FLAG_STRICT_RP_FILTER;
 		if (m.forwards_flows)
 			add_macs(&m, peer, a);

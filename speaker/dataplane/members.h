@@ -28,6 +28,7 @@ struct member_info {
 	bool forwards_flows; /* The node has the flow forwarding rules installed. */
 	const struct mac *macs;
 	size_t n_macs;
+	bool running;          /* The node is bypassed, but its kernel replies. */
 	bool strict_rp_filter; /* FLAG_STRICT_RP_FILTER */
 };
 

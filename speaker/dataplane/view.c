@@ -126,9 +126,13 @@ static struct strs bypassed_names(const struct member_list *members, enum bypass
 	const char **names = arena_calloc(a, members->n, sizeof(*names));
 	size_t n = 0;
 
-	for (size_t i = 0; i < members->n; i++)
-		if (members->items[i].bypassed && (!cause || members->items[i].bypassed == cause))
-			names[n++] = members->items[i].name;
+	for (size_t i = 0; i < members->n; i++) {
+		const struct member_info *m = &members->items[i];
+
+		if (m->bypassed &&
+		    (!cause || m->bypassed == cause || (cause == BYPASS_NO_SPEAKER && m->running)))
+			names[n++] = m->name;
+	}
 	return (struct strs){names, n};
 }
 

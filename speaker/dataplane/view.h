@@ -55,7 +55,7 @@ struct dataplane_view {
 	struct ip self4, self6; /* node IPs; IP_NONE if unknown */
 	struct strs interfaces; /* usable for layer 2; only with spreadConnections */
 	struct strs dead;       /* sorted node names; empty while this node is isolated */
-	/* The nodes of `dead` with BYPASS_SHUTDOWN and with BYPASS_NO_SPEAKER; also sorted. */
+	/* The nodes of `dead` with BYPASS_SHUTDOWN, and those whose kernel replies; also sorted. */
 	struct strs shut_down, running;
 	const struct flow_peer *peers; /* sorted by name */
 	size_t n_peers;

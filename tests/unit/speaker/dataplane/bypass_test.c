@@ -384,6 +384,13 @@ static void test_udp_flows_follow_the_cause(void **)
 	lab.view.shut_down = lab.view.dead;
 	assert_int_equal(udp_moves_at(&lab, 4, true), 4);
 	assert_int_equal(udp_moves_at(&lab, 5, false), 4);
+
+	/* IPVS needs a second sweep when the node is off. */
+	lab.view.ipvs = true;
+	lab.view.running = lab.view.dead;
+	assert_int_equal(udp_moves_at(&lab, 6, false), 4);
+	lab.view.running.n = 0;
+	assert_int_equal(udp_moves_at(&lab, 7, true), 4);
 }
 
 int main(void)
