@@ -16,7 +16,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
 #include "speaker/bgp/bgp.h"
-#include "speaker/dataplane/dataplane.h"
+#include "speaker/dataplane/client/dataplane.h"
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/health/checks_io.h"
 #include "speaker/helper/client.h"

@@ -8,7 +8,7 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 #include "speaker/bgp/bgp.h"
-#include "speaker/dataplane/dataplane.h"
+#include "speaker/dataplane/client/dataplane.h"
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"

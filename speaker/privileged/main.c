@@ -13,7 +13,7 @@
 #include "metallb/table.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/server.h"
+#include "speaker/dataplane/kernel/server.h"
 #include "speaker/helper/channel.h"
 #include "speaker/privileged/server.h"
 

@@ -2,7 +2,7 @@
 #include "speaker/static/forward.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/nft.h"
+#include "speaker/dataplane/rules/nft.h"
 #include "speaker/health/tcp.h"
 
 #define TABLE       "metallb-static"

@@ -8,7 +8,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/ip.h"
-#include "speaker/dataplane/nfnetlink.h"
+#include "speaker/dataplane/kernel/nfnetlink.h"
 
 /*
  * Sends the VIP's TCP segments to the on-link next hop `to`, except those of connections that begin

@@ -9,8 +9,8 @@
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 
-#include "speaker/dataplane/nfnetlink.h"
-#include "speaker/dataplane/tickle.h"
+#include "speaker/dataplane/kernel/nfnetlink.h"
+#include "speaker/dataplane/kernel/tickle.h"
 #include "speaker/net/netlink_request.h"
 #include "speaker/static/kernel_rules.h"
 

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/bypass.h"
-#include "speaker/dataplane/protocol.h"
-#include "speaker/dataplane/routes.h"
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/protocol/protocol.h"
+#include "speaker/dataplane/protocol/tunnel.h"
+#include "speaker/dataplane/rules/bypass.h"
+#include "speaker/dataplane/rules/routes.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "speaker/helper/request.h"
 
 static void check_call(const uint8_t *data, size_t len)

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "speaker/dataplane/clients.h"
-#include "speaker/dataplane/conntrack.h"
-#include "speaker/dataplane/nfnetlink.h"
-#include "speaker/dataplane/routes.h"
+#include "speaker/dataplane/kernel/nfnetlink.h"
+#include "speaker/dataplane/rules/clients.h"
+#include "speaker/dataplane/rules/conntrack.h"
+#include "speaker/dataplane/rules/routes.h"
 
 static int on_entry(const struct nlmsghdr *entry, void *stale)
 {

@@ -75,7 +75,7 @@ def test_limits_of_ports(path, flag, _kind, _least, _most, helm):
 
 
 TLS12 = {"tls.minVersion": "VersionTLS12"}
-TUNNEL_PORT = int(re.search(r"#define TUNNEL_PORT (\d+)", (ROOT / "speaker/dataplane/tunnel.h").read_text())[1])
+TUNNEL_PORT = int(re.search(r"#define TUNNEL_PORT (\d+)", (ROOT / "speaker/dataplane/protocol/tunnel.h").read_text())[1])
 PATTERNS_MAX = int(re.search(r"#define EXCLUDE_PATTERNS_MAX (\d+)", (ROOT / "speaker/net/exclude.h").read_text())[1])
 
 

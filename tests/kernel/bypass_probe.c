@@ -7,8 +7,8 @@
 #include <errno.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/bypass.h"
-#include "speaker/dataplane/reconciler.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/rules/bypass.h"
 #include "tests/support/probe/probe.h"
 
 #define VIPS_MAX 8

@@ -12,7 +12,7 @@
 #ifndef SIM_SYSTEM_FAILOVER_H
 #define SIM_SYSTEM_FAILOVER_H
 
-#include "speaker/dataplane/members.h"
+#include "speaker/dataplane/client/members.h"
 #include "tests/sim/system.h"
 
 #define BRIEFLY       (15 * S)

@@ -309,7 +309,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
-QUERY, FORWARD, REPLY = 0xC000, 0x8000, 0x4000  # marks in the TCP urgent pointer; see speaker/dataplane/mark.h
+QUERY, FORWARD, REPLY = 0xC000, 0x8000, 0x4000  # marks in the TCP urgent pointer; see speaker/dataplane/rules/mark.h
 
 
 def ip_packet(source, target, protocol, data):

@@ -9,8 +9,8 @@
  * On demand, the table exists only while there is a peer or `paused` is set.
  */
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/support/probe/probe.h"
 
 static bool peer_decode(json_object *o, struct flow_peer *p)

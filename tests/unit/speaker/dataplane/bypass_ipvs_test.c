@@ -5,9 +5,9 @@
  */
 #include <errno.h>
 
-#include "speaker/dataplane/bypass.h"
-#include "speaker/dataplane/host.h"
-#include "speaker/dataplane/reconciler.h"
+#include "speaker/dataplane/kernel/host.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/rules/bypass.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"

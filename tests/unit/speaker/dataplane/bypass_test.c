@@ -3,14 +3,14 @@
  * Tests the rules that steer traffic away from endpoints on dead nodes: which ports, endpoints and
  * conntrack entries are selected, and for how long.
  */
-#include "speaker/dataplane/bypass.h"
+#include "speaker/dataplane/rules/bypass.h"
 
 #include <json-c/json.h>
 #include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 
-#include "speaker/dataplane/conntrack.h"
+#include "speaker/dataplane/rules/conntrack.h"
 #include "speaker/net/timers.h"
 #include "tests/unit/speaker/dataplane/nft_summary.h"
 

@@ -2,7 +2,7 @@
 /*
  * Tests when the data plane builds, keeps or removes each table, and which problems it reports.
  */
-#include "speaker/dataplane/features.h"
+#include "speaker/dataplane/client/features.h"
 
 #include <errno.h>
 

@@ -8,7 +8,7 @@
 #include <json-c/json.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/view.h"
+#include "speaker/dataplane/protocol/view.h"
 #include "tests/unit/support/helpers.h"
 
 #define FIXTURE_VIPS_MAX 8

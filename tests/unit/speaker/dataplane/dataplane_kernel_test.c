@@ -10,12 +10,12 @@
 #include <unistd.h>
 
 #include "metallb/sockaddr.h"
-#include "speaker/dataplane/proxy.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/selftest.h"
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tunnel.h"
-#include "speaker/dataplane/vxlan.h"
+#include "speaker/dataplane/kernel/proxy.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/kernel/selftest.h"
+#include "speaker/dataplane/kernel/vxlan.h"
+#include "speaker/dataplane/protocol/tunnel.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"

@@ -2,10 +2,10 @@
 /*
  * Tests which nodes the data plane bypasses and forwards flows to, on a mesh of health engines.
  */
-#include "speaker/dataplane/members.h"
+#include "speaker/dataplane/client/members.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/view.h"
+#include "speaker/dataplane/protocol/view.h"
 #include "speaker/health/link_state.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/support/helpers.h"

@@ -6,11 +6,11 @@
 #include <net/if.h>
 
 #include "metallb/loop.h"
-#include "speaker/dataplane/bypass.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/sweep.h"
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/kernel/sweep.h"
+#include "speaker/dataplane/protocol/tunnel.h"
+#include "speaker/dataplane/rules/bypass.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"

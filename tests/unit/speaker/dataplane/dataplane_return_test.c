@@ -5,11 +5,11 @@
  */
 #include <net/if.h>
 
-#include "speaker/dataplane/protocol.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/routing.h"
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tickle.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/kernel/routing.h"
+#include "speaker/dataplane/kernel/tickle.h"
+#include "speaker/dataplane/protocol/protocol.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"

@@ -4,9 +4,9 @@
  * After a deliberate change, review the new listing that the failing test writes, and copy it
  * there. dataplane_packets_test.c checks what the kernel does with such rules.
  */
-#include "speaker/dataplane/bypass_rules.h"
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/protocol/tunnel.h"
+#include "speaker/dataplane/rules/bypass_rules.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/speaker/dataplane/nft_listing.h"
 

@@ -3,7 +3,7 @@
  * Runs the whole data plane with a real plan against the real kernel, with the helper's side in a
  * child process. The test controls the clock and the state of the other node.
  */
-#include "speaker/dataplane/dataplane.h"
+#include "speaker/dataplane/client/dataplane.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -18,10 +18,10 @@
 
 #include "metallb/json.h"
 #include "metallb/loop.h"
-#include "speaker/dataplane/members.h"
-#include "speaker/dataplane/nfnetlink.h"
-#include "speaker/dataplane/server.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/client/members.h"
+#include "speaker/dataplane/kernel/nfnetlink.h"
+#include "speaker/dataplane/kernel/server.h"
+#include "speaker/dataplane/protocol/tunnel.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/netns.h"

@@ -3,10 +3,10 @@
  * No combination of tenants' objects may fail a transaction that all Services share. The objects
  * are drawn from few values, so that their IPs, ports, source ranges and endpoints collide.
  */
-#include "speaker/dataplane/bypass.h"
-#include "speaker/dataplane/protocol.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/protocol/protocol.h"
+#include "speaker/dataplane/rules/bypass.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 

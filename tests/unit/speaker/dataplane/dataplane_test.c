@@ -6,8 +6,8 @@
  */
 #include <linux/rtnetlink.h>
 
-#include "speaker/dataplane/tables.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/protocol/tunnel.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/nft_summary.h"
 
 static const struct service_port ports[] = {{"http", SVC_TCP, 80}, {"dns", SVC_UDP, 53}};

@@ -2,7 +2,7 @@
 /*
  * Tests how the data plane derives its peers and VIPs from Nodes, interfaces and the plan.
  */
-#include "speaker/dataplane/view.h"
+#include "speaker/dataplane/client/view_build.h"
 
 #include <json-c/json.h>
 #include <linux/if.h>
@@ -10,10 +10,10 @@
 
 #include "metallb/cache.h"
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/members.h"
-#include "speaker/dataplane/pod_ips.h"
-#include "speaker/dataplane/protocol.h"
-#include "speaker/dataplane/tunnel.h"
+#include "speaker/dataplane/client/members.h"
+#include "speaker/dataplane/client/pod_ips.h"
+#include "speaker/dataplane/protocol/protocol.h"
+#include "speaker/dataplane/protocol/tunnel.h"
 #include "speaker/net/links.h"
 #include "speaker/plan/decision.h"
 #include "tests/unit/support/cache_fill.h"

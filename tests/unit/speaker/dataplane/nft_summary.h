@@ -19,7 +19,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/ruleset.h"
+#include "speaker/dataplane/rules/ruleset.h"
 
 struct nft_summary {
 	size_t types[NFT_MSG_MAX], messages;

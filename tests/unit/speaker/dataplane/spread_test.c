@@ -3,8 +3,8 @@
  * Connection spreading: assignment of hash buckets to nodes, and the resulting nftables updates.
  * The end-to-end tests cover the rules' behavior in the kernel.
  */
-#include "speaker/dataplane/buckets.h"
-#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/rules/buckets.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/nft_summary.h"
 
 /* ---- buckets ---- */

@@ -2,10 +2,10 @@
 /*
  * The tickle ACKs of flow forwarding, in the real kernel. Each test runs for IPv4 and IPv6.
  */
-#include "speaker/dataplane/tickle.h"
+#include "speaker/dataplane/kernel/tickle.h"
 
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/kernel/reconciler.h"
+#include "speaker/dataplane/rules/tables.h"
 #include "tests/unit/speaker/dataplane/dataplane_fixture.h"
 #include "tests/unit/support/netns.h"
 #include "tests/unit/support/wire.h"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/protocol.h"
+#include "speaker/dataplane/protocol/protocol.h"
 #include "speaker/helper/channel.h"
 #include "tests/unit/support/helpers.h"
 
