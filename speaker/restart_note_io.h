@@ -9,7 +9,7 @@
 #include "metallb/cache.h"
 #include "metallb/kube_client.h"
 #include "speaker/options/options.h"
-#include "speaker/plan/restart_note.h"
+#include "speaker/plan/bgp/restart_note.h"
 
 struct restart_note_io;
 

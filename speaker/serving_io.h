@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sends the polls of speaker/plan/serving.h to the service proxy on this node, with HTTP. Only the
- * status code of a reply is used.
+ * Sends the polls of speaker/plan/delivery/serving.h to the service proxy on this node, with HTTP.
+ * Only the status code of a reply is used.
  */
 #ifndef SPEAKER_SERVING_IO_H
 #define SPEAKER_SERVING_IO_H
 
 #include "metallb/err.h"
-#include "speaker/plan/serving.h"
+#include "speaker/plan/delivery/serving.h"
 
 struct ev_loop;
 

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Decides what this node announces. No I/O.
-add_library(plan_core STATIC balance.c bfd_peers.c canary.c changes.c decision.c delivery.c forwarding.c
-  termination.c label_keys.c lifecycle.c link_filter.c local_peer.c members.c node_detail.c node_health.c plan.c
-  provisional.c restart_note.c return_paths.c service_reports.c services.c serving.c ../status/session_status.c sessions.c
-  statuses.c subscriptions.c unannounced.c vip_conflicts.c vip_faults.c vips.c weights.c)
+add_library(plan_core STATIC canary.c changes.c lifecycle.c plan.c provisional.c service_reports.c
+  services.c subscriptions.c termination.c ../status/session_status.c bgp/bfd_peers.c
+  bgp/local_peer.c bgp/restart_note.c bgp/sessions.c bgp/weights.c delivery/delivery.c
+  delivery/return_paths.c delivery/serving.c layer2/forwarding.c layer2/vip_conflicts.c
+  layer2/vips.c membership/link_filter.c membership/members.c membership/node_health.c
+  reports/balance.c reports/statuses.c reports/unannounced.c state/decision.c state/label_keys.c
+  state/node_detail.c state/vip_faults.c)
 target_link_libraries(plan_core PUBLIC announce bfd_core bgp_core config gossip_core layer2_core
   links_core owner_core cache_core)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "speaker/plan/lifecycle.h"
-
+/*
+ * The transitions between the speaker's states (state/lifecycle.h). No I/O.
+ */
 #include <assert.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -8,9 +9,9 @@
 #include "metallb/config_state.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
+#include "speaker/plan/layer2/vips.h"
 #include "speaker/plan/plan_impl.h"
 #include "speaker/plan/services.h"
-#include "speaker/plan/vips.h"
 
 /*
  * How long readiness waits for all BGP sessions. The limit keeps an unreachable router from
@@ -56,14 +57,6 @@ static void enter(struct plan *p, enum lifecycle_state next)
 	outbox_log(&p->outbox, LOG_INFO, "speaker state changed", "from", states[from].name, "to",
 		   states[next].name, NULL);
 	p->ctx.changes |= PLAN_LIFECYCLE;
-}
-
-enum node_phase lifecycle_phase(const struct lifecycle *l)
-{
-	if (l->stop == LIFECYCLE_SHUTTING_DOWN)
-		return PHASE_SHUTDOWN;
-	return lifecycle_has_planned(l) && l->stop <= LIFECYCLE_TERMINATING ? PHASE_READY
-									    : PHASE_NOT_READY;
 }
 
 /* ---- starting ---- */

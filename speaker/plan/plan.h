@@ -15,11 +15,11 @@
 #include "metallb/outbox.h"
 #include "metallb/writer.h"
 #include "speaker/health/checks.h"
-#include "speaker/plan/bfd_peers.h"
-#include "speaker/plan/members.h"
-#include "speaker/plan/restart_note.h"
-#include "speaker/plan/serving.h"
-#include "speaker/plan/statuses.h"
+#include "speaker/plan/bgp/bfd_peers.h"
+#include "speaker/plan/bgp/restart_note.h"
+#include "speaker/plan/delivery/serving.h"
+#include "speaker/plan/membership/members.h"
+#include "speaker/plan/reports/statuses.h"
 
 #define PLAN_PODS_FORBIDDEN                                                                        \
 	"no RBAC permission to watch pods: in MetalLB's DaemonSet, apply " SPEAKER_ONLY_MANIFEST   \

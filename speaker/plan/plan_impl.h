@@ -6,10 +6,10 @@
 #define SPEAKER_PLAN_PLAN_IMPL_H
 
 #include "metallb/config_pace.h"
-#include "speaker/plan/balance.h"
-#include "speaker/plan/forwarding.h"
-#include "speaker/plan/node_health.h"
+#include "speaker/plan/layer2/forwarding.h"
+#include "speaker/plan/membership/node_health.h"
 #include "speaker/plan/plan.h"
+#include "speaker/plan/reports/balance.h"
 #include "speaker/plan/termination.h"
 
 struct plan {

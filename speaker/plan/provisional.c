@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/plan/layer2/vips.h"
 #include "speaker/plan/services.h"
-#include "speaker/plan/vips.h"
 
 #define LISTED_MAX 250
 

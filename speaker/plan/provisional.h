@@ -7,7 +7,7 @@
 #define SPEAKER_PLAN_PROVISIONAL_H
 
 #include "metallb/json.h"
-#include "speaker/plan/context.h"
+#include "speaker/plan/state/context.h"
 
 /*
  * Updates ctx->provisional for the Service `key` from the decision that was just applied. `svc` is

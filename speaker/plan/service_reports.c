@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/plan/layer2/vips.h"
 #include "speaker/plan/services_impl.h"
-#include "speaker/plan/vips.h"
 
 /*
  * Delays the nodeAssigned Event so that, if a VIP moves again at once, the last Event names the

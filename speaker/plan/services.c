@@ -7,10 +7,10 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 #include "speaker/plan/changes.h"
+#include "speaker/plan/delivery/serving.h"
+#include "speaker/plan/layer2/vips.h"
 #include "speaker/plan/provisional.h"
 #include "speaker/plan/services_impl.h"
-#include "speaker/plan/serving.h"
-#include "speaker/plan/vips.h"
 
 bool services_is_effective(const struct plan_context *ctx, const struct announce_decision *d,
 			   enum announce_protocol protocol, size_t i)

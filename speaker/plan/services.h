@@ -6,8 +6,8 @@
 #ifndef SPEAKER_PLAN_SERVICES_H
 #define SPEAKER_PLAN_SERVICES_H
 
-#include "speaker/plan/sessions.h"
-#include "speaker/plan/statuses.h"
+#include "speaker/plan/bgp/sessions.h"
+#include "speaker/plan/reports/statuses.h"
 
 struct services;
 

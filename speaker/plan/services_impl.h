@@ -6,9 +6,9 @@
 #ifndef SPEAKER_PLAN_SERVICES_IMPL_H
 #define SPEAKER_PLAN_SERVICES_IMPL_H
 
-#include "speaker/plan/decision.h"
+#include "speaker/plan/reports/unannounced.h"
 #include "speaker/plan/services.h"
-#include "speaker/plan/unannounced.h"
+#include "speaker/plan/state/decision.h"
 
 struct service_state {
 	/*

@@ -9,7 +9,7 @@
 #define SPEAKER_PLAN_TERMINATION_H
 
 #include "metallb/kube_client.h"
-#include "speaker/plan/context.h"
+#include "speaker/plan/state/context.h"
 
 enum termination_cause {
 	TERMINATION_UNKNOWN,

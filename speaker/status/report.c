@@ -4,7 +4,7 @@
 #include "metallb/json.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/state/decision.h"
 
 /* Converts a duration to seconds, with a resolution of 1 ms. */
 static double seconds(usec_t time)

@@ -3,10 +3,10 @@
 
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
-#include "speaker/plan/balance.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/reports/balance.h"
+#include "speaker/plan/reports/unannounced.h"
 #include "speaker/plan/services.h"
-#include "speaker/plan/unannounced.h"
+#include "speaker/plan/state/decision.h"
 
 static struct metric *announced, *announceable, *updates, *update_errors, *loaded;
 static struct metric *config_stale, *config_invalid;

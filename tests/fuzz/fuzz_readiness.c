@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/plan/restart_note.h"
+#include "speaker/plan/bgp/restart_note.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -12,8 +12,8 @@
 #include "metallb/list.h"
 #include "metallb/writer.h"
 #include "speaker/net/timers.h"
-#include "speaker/plan/decision.h"
 #include "speaker/plan/plan.h"
+#include "speaker/plan/state/decision.h"
 #include "speaker/plan/subscriptions.h"
 #include "tests/sim/system_network.h"
 

@@ -13,8 +13,8 @@
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/timers.h"
+#include "speaker/plan/bgp/sessions.h"
 #include "speaker/plan/canary.h"
-#include "speaker/plan/sessions.h"
 #include "tests/sim/system.h"
 
 #define ETHERNET_LEN       14

@@ -4,7 +4,7 @@
  * no effect. Otherwise the speaker depends on unrelated input, which a quiet cluster lacks.
  */
 #include "metallb/xalloc.h"
-#include "speaker/plan/vips.h"
+#include "speaker/plan/layer2/vips.h"
 #include "tests/sim/system.h"
 
 struct snapshot {

@@ -25,7 +25,7 @@
 #include "speaker/helper/channel.h"
 #include "speaker/helper/client.h"
 #include "speaker/net/sysctl.h"
-#include "speaker/plan/forwarding.h"
+#include "speaker/plan/layer2/forwarding.h"
 
 #define STALL_TIMEOUT   (10 * USEC_PER_SEC) /* until a missing reply is reported */
 #define METRICS_WAIT_MS 20

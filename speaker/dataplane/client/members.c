@@ -6,7 +6,7 @@
 
 #include "speaker/dataplane/protocol/view.h"
 #include "speaker/health/link_state.h"
-#include "speaker/plan/forwarding.h"
+#include "speaker/plan/layer2/forwarding.h"
 
 /*
  * How long a node still counts as forwarding flows after its speaker has stopped. The node's

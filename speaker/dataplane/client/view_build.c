@@ -10,7 +10,7 @@
 #include "speaker/dataplane/protocol/tunnel.h"
 #include "speaker/helper/request.h"
 #include "speaker/net/links.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/state/decision.h"
 
 #define PROXY_NAME_LABEL "service.kubernetes.io/service-proxy-name"
 

@@ -19,7 +19,7 @@ static struct rig {
 	int status;
 } rig;
 
-/* These two functions replace speaker/plan/serving.c. */
+/* These two functions replace speaker/plan/delivery/serving.c. */
 bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll *out)
 {
 	bool queued = rig.queued;

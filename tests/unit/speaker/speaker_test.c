@@ -13,7 +13,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options/options.h"
-#include "speaker/plan/restart_note.h"
+#include "speaker/plan/bgp/restart_note.h"
 
 static const char *no_env(const char *name)
 {

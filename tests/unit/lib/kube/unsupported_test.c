@@ -8,7 +8,7 @@
 
 #include "lib/api/schema.h"
 #include "metallb/yaml.h"
-#include "speaker/plan/restart_note.h"
+#include "speaker/plan/bgp/restart_note.h"
 #include "tests/support/findings.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/helpers.h"

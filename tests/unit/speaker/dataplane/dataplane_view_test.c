@@ -15,7 +15,7 @@
 #include "speaker/dataplane/protocol/protocol.h"
 #include "speaker/dataplane/protocol/tunnel.h"
 #include "speaker/net/links.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/state/decision.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/fields.h"
 #include "tests/unit/support/helpers.h"

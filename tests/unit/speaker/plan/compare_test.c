@@ -8,7 +8,7 @@
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 #include "speaker/plan/changes.h"
-#include "speaker/plan/decision.h"
+#include "speaker/plan/state/decision.h"
 #include "speaker/status/health_status.h"
 #include "tests/unit/support/fields.h"
 #include "tests/unit/support/helpers.h"

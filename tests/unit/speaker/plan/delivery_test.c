@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/plan: where the canary is found, and which traffic a node's faults take from it. */
-#include "speaker/plan/delivery.h"
+#include "speaker/plan/delivery/delivery.h"
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"

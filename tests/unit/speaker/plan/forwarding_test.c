@@ -3,10 +3,10 @@
  * Forwarding on demand, with a real plan on node1. The test plays the data plane, and the speakers
  * of node2, which owns the VIP, and of node3, which is no candidate.
  */
-#include "speaker/plan/forwarding.h"
+#include "speaker/plan/layer2/forwarding.h"
 
 #include "speaker/health/link_state.h"
-#include "speaker/plan/vips.h"
+#include "speaker/plan/layer2/vips.h"
 #include "tests/unit/speaker/plan/plan_lab.h"
 #include "tests/unit/support/golden.h"
 

@@ -19,8 +19,8 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
-#include "speaker/plan/decision.h"
 #include "speaker/plan/plan.h"
+#include "speaker/plan/state/decision.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/support/cache_fill.h"
 

@@ -4,9 +4,9 @@
  */
 #include "metallb/kube_client.h"
 #include "speaker/net/timers.h"
-#include "speaker/plan/delivery.h"
-#include "speaker/plan/sessions.h"
-#include "speaker/plan/weights.h"
+#include "speaker/plan/bgp/sessions.h"
+#include "speaker/plan/bgp/weights.h"
+#include "speaker/plan/delivery/delivery.h"
 #include "tests/unit/speaker/plan/plan_lab.h"
 
 #define OBJECTS_MAX 4 /* objects that a case adds or replaces */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/plan: which traffic a node loses if it cannot use a pool's return gateway. */
-#include "speaker/plan/return_paths.h"
+#include "speaker/plan/delivery/return_paths.h"
 
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
 #include "speaker/net/return_gateway.h"
 #include "speaker/net/timers.h"
-#include "speaker/plan/delivery.h"
+#include "speaker/plan/delivery/delivery.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/support/golden.h"
 

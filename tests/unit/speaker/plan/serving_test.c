@@ -3,7 +3,7 @@
  * The handover under externalTrafficPolicy Local, in layer 2 and BGP. "node1" runs a real plan, and
  * the tests publish the records of its only peer.
  */
-#include "speaker/plan/serving.h"
+#include "speaker/plan/delivery/serving.h"
 
 #include "speaker/health/link_state.h"
 #include "speaker/net/timers.h"

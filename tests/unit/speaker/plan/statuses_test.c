@@ -2,7 +2,7 @@
 /*
  * The differences that cause a speaker to rewrite a ServiceL2Status or ServiceBGPStatus.
  */
-#include "speaker/plan/statuses.h"
+#include "speaker/plan/reports/statuses.h"
 
 #include <json-c/json.h>
 

@@ -2,8 +2,8 @@
 /*
  * What a speaker reports about a VIP that is not announced, and when it must stay silent.
  */
+#include "speaker/plan/reports/unannounced.h"
 #include "speaker/plan/services.h"
-#include "speaker/plan/unannounced.h"
 
 #include "tests/unit/speaker/plan/plan_lab.h"
 
