@@ -15,7 +15,7 @@
 
 #define _cleanup_(f)   __attribute__((cleanup(f)))
 #define _cleanup_free_ _cleanup_(freep)
-#define ARRAY_SIZE(a)  (sizeof(a) / sizeof((a)[0]))
+#define ARRAY_SIZE(a)  _Countof(a) /* Unlike a quotient of sizes, countof rejects a pointer. */
 
 [[nodiscard]] void *xmalloc(size_t size);
 [[nodiscard]] void *xcalloc(size_t n, size_t size);
