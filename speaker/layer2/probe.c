@@ -54,7 +54,8 @@ struct neighbor {
 /* A device that has replied for the VIP, or for which a switch has replied from its cache. */
 struct claimant {
 	struct link_peer peer;
-	struct neighbor *nb;                      /* NULL if the neighbor table was full */
+	struct neighbor *nb;                      /* NULL while the neighbor table is full */
+	enum kind kind;                           /* without `nb` */
 	enum { SEEN, ASKED, CONFIRMED } evidence; /* ASKED: no reply to unicast yet */
 };
 
@@ -338,7 +339,7 @@ static enum kind kind_of(const struct neighbor *nb)
 
 static enum kind claimant_kind(const struct claimant *c)
 {
-	return c->nb ? c->nb->kind : HOST_OR_PROXY;
+	return c->nb ? c->nb->kind : c->kind;
 }
 
 static bool needs_confirmation(const struct claimant *c)
@@ -451,6 +452,32 @@ static void request_build(const struct usable_link *link, const struct ip *ip, b
 /* ---- scheduling ---- */
 
 /*
+ * Tries again to add the claimants for which the neighbor table had no room. A probe that has to
+ * wait gives up its other entries, or all probes could wait for each other.
+ */
+static void claimants_retry(struct probes *p, struct probe *probe, usec_t now)
+{
+	struct claimant *end = probe->claimants + probe->n_claimants;
+	bool waits = false;
+
+	for (struct claimant *c = probe->claimants; c < end; c++) {
+		if (c->nb || c->kind != UNCLASSIFIED)
+			continue;
+		c->nb = neighbor_get(p, probe, &c->peer.mac, c->peer.ifindex, now);
+		if (c->nb)
+			c->nb->refs++;
+		waits |= !c->nb;
+	}
+	for (struct claimant *c = probe->claimants; waits && c < end; c++) {
+		if (!c->nb || c->nb->kind == UNCLASSIFIED)
+			continue;
+		c->kind = c->nb->kind;
+		c->nb->refs--;
+		c->nb = NULL;
+	}
+}
+
+/*
  * Outputs the result after the last round. Before that, waits until the claimants are classified,
  * and starts the confirmation if one of them may be a host.
  */
@@ -460,6 +487,7 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 	const struct claimant *host = NULL;
 	bool sent = probe->n_sent >= PROBE_ROUNDS, replied = sent && probe->n_claimants > 0;
 
+	claimants_retry(p, probe, now);
 	for (size_t i = 0; i < probe->n_claimants; i++) {
 		const struct claimant *c = &probe->claimants[i];
 		enum kind kind = claimant_kind(c);
@@ -470,7 +498,7 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 		if (kind == HOST || (kind == HOST_OR_PROXY && !host))
 			host = c;
 		if (kind == UNCLASSIFIED)
-			wait = MAX(wait, c->nb->classified_at);
+			wait = MAX(wait, c->nb ? c->nb->classified_at : now + CLASSIFY_INTERVAL);
 	}
 	bool certain = host && claimant_kind(host) == HOST;
 
