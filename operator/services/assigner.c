@@ -481,7 +481,6 @@ static bool pass_protect(struct assigner_pass *p, const struct alloc_info *befor
 	pass_keep_foreign_status(p, before);
 	pass_report_conflicts(p, &before->ips);
 	pass_store_sharing(p);
-	pass_store_provisional(p);
 	bool unchanged = !out->managed || out->keep_ips || alloc_ips_equal(&out->ips, &p->status);
 
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);
@@ -490,6 +489,7 @@ static bool pass_protect(struct assigner_pass *p, const struct alloc_info *befor
 	/* A reservation expires even if the status is left as it is. */
 	if (out->keep_ips)
 		return pass_claim_history(p, &p->status);
+	pass_note_chosen(p);
 	pass_store_since(p);
 	pass_store_history(p);
 	return pass_claim_history(p, &out->ips);
@@ -517,6 +517,7 @@ void assigner_reconcile(struct assigner *as, const struct service *svc, usec_t w
 	}
 	bool awaits_restore = pass_protect(&p, &before);
 
+	pass_store_provisional(&p);
 	if (request_has_deprecated(svc) && assigner_patch(svc, out, false, wall, NULL))
 		pass_event(&p, true, ASSIGNER_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX

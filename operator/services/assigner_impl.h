@@ -34,6 +34,7 @@ struct assigner_pass {
 	struct alloc_constraints constraints;
 	struct alloc_ips current;  /* the Service's IPs at this stage of the pass */
 	struct alloc_ips extended; /* the single IP to which this pass has added a family, if any */
+	struct alloc_ips chosen;   /* the IPs that automatic allocation has added in this pass */
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
@@ -125,7 +126,9 @@ void pass_load_declined(struct assigner_pass *p);
  * the Service got another IP for it.
  */
 bool pass_decline(struct assigner_pass *p);
-/* Sets p->out->provisional. Call this before pass_store_history(). */
+/* Sets p->chosen. Call this before pass_store_history(). */
+void pass_note_chosen(struct assigner_pass *p);
+/* Sets p->out->provisional. Call this after pass_store_history(). */
 void pass_store_provisional(struct assigner_pass *p);
 
 /* ---- restore.c ---- */

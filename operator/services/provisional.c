@@ -116,26 +116,38 @@ bool pass_decline(struct assigner_pass *p)
 	return false;
 }
 
-/* Reports whether automatic allocation has chosen the IP in this pass. */
-static bool is_chosen(const struct assigner_pass *p, const struct ip *ip)
+static bool is_in_history(const struct assigner_pass *p, const struct ip *ip)
 {
-	if (p->request.n > 0 || alloc_ips_contain(&p->status, ip))
-		return false;
-	for (size_t i = 0; !p->replaced && i < p->history.n; i++)
+	for (size_t i = 0; i < p->history.n; i++)
 		if (alloc_ips_contain(&p->history.entries[i], ip))
-			return false;
-	return true;
+			return true;
+	return false;
+}
+
+void pass_note_chosen(struct assigner_pass *p)
+{
+	for (const struct ip *ip = p->out->ips.ip; ip < p->out->ips.ip + p->out->ips.n; ip++)
+		if (p->request.n == 0 && !alloc_ips_contain(&p->status, ip) &&
+		    (p->replaced || !is_in_history(p, ip)))
+			p->chosen.ip[p->chosen.n++] = *ip;
 }
 
 void pass_store_provisional(struct assigner_pass *p)
 {
+	const struct api_condition *c =
+		service_find_condition(p->svc, SERVICE_CONDITION_PROVISIONAL);
 	const struct alloc_ips *ips = p->out->keep_ips ? &p->status : &p->out->ips;
 	_cleanup_(buf_fini) struct buf text = {};
-	struct alloc_ips provisional = {};
+	char item[IP_STR_MAX];
+	struct ip ip;
 
-	for (const struct ip *ip = ips->ip; ip < ips->ip + ips->n; ip++)
-		if (is_chosen(p, ip) || is_provisional(p, ip))
-			provisional.ip[provisional.n++] = *ip;
-	alloc_ips_format(&provisional, &text);
-	p->out->provisional = provisional.n ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
+	/* An IP that an edit has taken away is still provisional when an undo restores it. */
+	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
+		if (!alloc_ips_contain(&p->chosen, &ip) &&
+		    (alloc_ips_contain(ips, &ip) ? is_provisional(p, &ip) : is_in_history(p, &ip)))
+			buf_printf(&text, "%s%s", text.len ? ", " : "", ip_format(&ip, item));
+	if (text.len > 0 && p->chosen.n > 0)
+		buf_add_str(&text, ", ");
+	alloc_ips_format(&p->chosen, &text);
+	p->out->provisional = text.len ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
 }

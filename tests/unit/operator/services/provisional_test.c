@@ -272,6 +272,26 @@ static void test_undo_restores_only_the_ip_that_worked(void **)
 	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), "");
 }
 
+static void test_undo_confirms_nothing(void **)
+{
+	static const char *const edits[] = {"'" C "/32'", "'" A6 "/128'"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(edits); i++) {
+		lab.n = 0;
+		lab.pool = POOL;
+		create("", "", "");
+		run("");
+		lab.pool = edits[i];
+		run("'announcedVIPs':['" C "']");
+		lab.pool = POOL;
+		run("");
+		assert_string_equal(ips_of(0), A);
+		assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), A);
+		run(HOST(A));
+		assert_string_not_equal(ips_of(0), A);
+	}
+}
+
 static void test_without_a_free_ip(void **)
 {
 	lab.pool = "'" A "/32'";
@@ -400,6 +420,7 @@ int main(void)
 		TEST(test_search),
 		TEST(test_declined_ip_is_skipped_for_a_while),
 		TEST(test_undo_restores_only_the_ip_that_worked),
+		TEST(test_undo_confirms_nothing),
 		TEST(test_without_a_free_ip),
 		TEST(test_gateway_is_given_up_without_a_replacement),
 		TEST(test_good_family_stays),
