@@ -36,7 +36,7 @@ struct config_state;
 #define VIP_REASON_NO_INTERFACE     "NoInterface"
 /* The fix for VIP_REASON_ADDRESS_IN_USE, in the Service's Event and in the plugin's output. */
 #define VIP_FIX_ADDRESS_IN_USE                                                                     \
-	"remove the IP from the conflicting host or from the pool's spec.addresses; to announce "  \
+	"remove the IP from the conflicting host, or request another free IP; to announce "        \
 	"it anyway, set spec.conflictPolicy of the L2Advertisement to Warn"
 
 enum dataplane_feature {

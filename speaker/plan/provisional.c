@@ -26,8 +26,8 @@ static enum result result_of(const struct plan_context *ctx, const struct announ
 		return RESULT_ANNOUNCED;
 	if (vip && vip->state == VIP_CONFLICT)
 		return vips_always_yields(ctx->vips, &vip->ip) ? RESULT_NONE : RESULT_DECLINED;
-	/* A route is no evidence while a conflict probe is still to come. */
-	if (i < d->l2.n_ips && d->l2.ips[i].n_candidates > 0)
+	/* A route is no evidence while a conflict probe may still come. */
+	if (i < d->l2.n_ips && d->l2.ips[i].n_advs > 0)
 		return RESULT_NONE;
 	return services_is_effective(ctx, d, ANNOUNCE_BGP, i) ? RESULT_ANNOUNCED : RESULT_NONE;
 }

@@ -184,10 +184,15 @@ void services_report_gateways(const struct services *s, const char *key,
 			      const struct announce_decision *old,
 			      const struct announce_decision *d)
 {
+	const struct service *svc = kube_store_find(cache_store(s->ctx->cache, API_SERVICE), key);
+
 	for (size_t i = 0; i < d->n_ips; i++) {
 		char ip[IP_STR_MAX];
 
-		if (!decision_is_gateway(d, &d->ips[i]) || decision_is_gateway(old, &d->ips[i]) ||
+		/* The operator replaces a provisional IP. */
+		if (!decision_is_gateway(d, &d->ips[i]) ||
+		    service_is_provisional(svc, &d->ips[i]) ||
+		    decision_is_gateway(old, &d->ips[i]) ||
 		    unannounced_has_earlier_neighbor(s->ctx, &d->ips[i]))
 			continue;
 		_cleanup_free_ char *text =

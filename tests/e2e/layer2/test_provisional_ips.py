@@ -107,6 +107,22 @@ def test_established_ips_stay(lab, host):
                 lab.wait(lambda ip=ip: len(repliers(lab, ip)) == 2, 20, f"a node's reply for {ip}")
 
 
+def test_route_does_not_confirm_an_ip_before_its_probe(lab, router):
+    """The L2Advertisement selects its first node later."""
+    host, node = lab.cluster.client("outsider"), lab.cluster.nodes[0].name
+    peer(lab, router(families="4").machine.ip4)
+    lab.l2(nodeSelectors=[{"matchLabels": {"edge": "yes"}}])
+    with configured_on(host, pool_ips(lab)[0]):
+        serve(lab, [lab.cluster.plan.pool4()], "SingleStack")
+        lab.wait_event("web", "nodeAssigned", 30)
+        time.sleep(FIRST_ANNOUNCEMENT_S)
+        lab.cluster.kubectl("label", "node", node, "edge=yes")
+        try:
+            wait_confirmed(lab, "web", pool_ips(lab)[1])
+        finally:
+            lab.cluster.kubectl("label", "node", node, "edge-")
+
+
 def test_speaker_cannot_renumber_a_routed_service(lab, router):
     peer(lab, router(families="4").machine.ip4)
     (vip,) = serve(lab, ["203.0.113.0/29"], "SingleStack")
