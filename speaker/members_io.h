@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs gossip and heartbeats on their sockets, loads their settings and keys from mounted files,
- * and exports their metrics. The membership logic is in plan/members.c.
+ * and exports their metrics. The membership logic is in plan/membership/members.c.
  */
 #ifndef SPEAKER_MEMBERS_IO_H
 #define SPEAKER_MEMBERS_IO_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Passes a note to the next speaker on this node that lists the BGP sessions established at
- * shutdown. The new speaker's readiness depends on these sessions (plan/restart_note.h).
+ * shutdown. The new speaker's readiness depends on these sessions (plan/bgp/restart_note.h).
  */
 #ifndef SPEAKER_RESTART_NOTE_IO_H
 #define SPEAKER_RESTART_NOTE_IO_H

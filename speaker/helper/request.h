@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's requests to metallb-helper for sockets and for the static mode; for the data plane,
- * see dataplane/protocol.h. The helper does not trust the speaker. No I/O.
+ * see dataplane/protocol. The helper does not trust the speaker. No I/O.
  */
 #ifndef SPEAKER_HELPER_REQUEST_H
 #define SPEAKER_HELPER_REQUEST_H
@@ -27,7 +27,7 @@ enum helper_role {
 };
 extern const char *const helper_role_names[HELPER_ROLES];
 
-/* Reports whether the role serves the requests of dataplane/protocol.h. */
+/* Reports whether the role serves the requests of dataplane/protocol. */
 static inline bool helper_role_is_data_plane(enum helper_role role)
 {
 	return role == HELPER_ROLE_DATA_PLANE || role == HELPER_ROLE_BYPASS;

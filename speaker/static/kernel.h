@@ -21,7 +21,7 @@ int kernel_list_clients(const struct ip *vip, uint16_t port, struct static_clien
  * CONFIG_INET_DIAG_DESTROY.
  */
 int kernel_reset_connections(const struct ip *vip, bool local_clients);
-/* Sends an out-of-window ACK from the VIP and port; see dataplane/tickle.h. */
+/* Sends an out-of-window ACK from the VIP and port; see dataplane/kernel/tickle.h. */
 int kernel_tickle(const struct ip *vip, uint16_t port, const struct static_client *client);
 
 #endif

@@ -50,6 +50,7 @@ metallb:
   BGPAdvertisement:
     aggregationLength: 24
     aggregationLengthV6: 64
+    asPathPrepend: 1
     localPref: 7
     communities: [x]
     ipAddressPools: [b]
@@ -87,7 +88,7 @@ metallb:
 extensions:
   IPAddressPool: {avoidAddresses: [10.0.0.0/32], returnGateways: [10.9.9.9]}
   L2Advertisement: {conflictPolicy: Yield, spreadConnections: true}
-  BGPAdvertisement: {asPathPrepend: 1, linkBandwidth: ReadyPods}
+  BGPAdvertisement: {linkBandwidth: ReadyPods}
   BGPPeer:
     ttlSecurityHops: 1
     peerAddressFrom: {nodeAnnotation: ip}

@@ -140,6 +140,7 @@ static void test_rotation_compares_each_field(void **state)
 		FIELD(struct gsp_key, bytes[31]),
 		FIELD_TO(struct gsp_key, len, 16),
 		FIELD_IGNORED(struct gsp_key, dormant, "follows from how the bytes were derived"),
+		FIELD_IGNORED(struct gsp_key, hashed, "follows from how the bytes were derived"),
 	};
 
 	(void)state;

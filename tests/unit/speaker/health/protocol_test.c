@@ -109,7 +109,7 @@ static void test_specification_has_every_number(void **state)
 		{"owner/elect.h", "impairment"},
 		{"static/api_health.h", "api_state"},
 		{"static/plan.h", "shared_setting"},
-		{"plan/serving.h", "serving_level"},
+		{"plan/delivery/serving.h", "serving_level"},
 	};
 
 	(void)state;
