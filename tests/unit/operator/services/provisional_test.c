@@ -269,7 +269,7 @@ static void test_undo_restores_only_the_ip_that_worked(void **)
 	lab.pool = POOL;
 	run(HOST(A));
 	assert_string_equal(ips_of(0), A);
-	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), "");
+	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), C);
 }
 
 static void test_undo_confirms_nothing(void **)
