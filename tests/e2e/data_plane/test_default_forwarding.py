@@ -141,6 +141,7 @@ def test_source_guard_gets_a_reset(lab):
     assert_all_reset(streams)
 
 
+@pytest.mark.full
 def test_rollout(lab):
     """The pod moves twice in quick succession, so the first pod's connections reach it from a third node."""
     def roll_to(node):
