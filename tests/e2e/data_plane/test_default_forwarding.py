@@ -90,7 +90,10 @@ def test_other_subnet_gets_a_reset(lab):
 
 @pytest.mark.parametrize("seconds", [1, pytest.param(5, marks=pytest.mark.full)])
 def test_pause(lab, seconds):
+    earlier = lab.api.list("Service", lab.namespace)
     vips = expose(lab)
+    for service in earlier:  # Its VIP could move from the paused node to the third, which would then need rules too.
+        lab.api.delete("Service", service["metadata"]["name"], lab.namespace)
     with connections(lab, vips) as streams, requests(lab, vips) as load:
         old, new = pause(lab, vips[0], seconds)
     assert not streams.broken and not load.failed()
