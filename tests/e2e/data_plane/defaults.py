@@ -33,11 +33,12 @@ def create_lab(owner=None):
         yield lab
 
 
-def expose(lab, app="web", pods=3, **spec):
-    """Creates another dual-stack Service. Returns its VIPs once `pods` pods reply to each."""
+def expose(lab, app="web", pods=3, families=("IPv4", "IPv6"), **spec):
+    """Creates another Service. Returns its VIPs once `pods` pods reply to each."""
     name = f"{app}-{next(_numbers)}"
-    lab.service(name, selector={"app": app}, ports=PORTS, ipFamilyPolicy="RequireDualStack", **spec)
-    vips = lab.wait_addresses(name, 2)
+    lab.service(name, selector={"app": app}, ports=PORTS, ipFamilies=list(families),
+                ipFamilyPolicy="RequireDualStack" if len(families) == 2 else "SingleStack", **spec)
+    vips = lab.wait_addresses(name, len(families))
     for vip in vips:
         lab.wait_served(vip, TIMEOUT)
         lab.wait(lambda vip=vip: len(backends(lab.cluster.client(), vip)) == pods, TIMEOUT, "replies from all pods")

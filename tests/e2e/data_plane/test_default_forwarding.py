@@ -144,9 +144,11 @@ def test_source_guard_gets_a_reset(lab):
     assert_all_reset(streams)
 
 
-@pytest.mark.full
 def test_rollout(lab):
-    """The pod moves twice in quick succession, so the first pod's connections reach it from a third node."""
+    """The pod moves twice in quick succession, so the first pod's connections reach it from a third node.
+
+    Each IP family has its own Service, because kube-proxy's health check of a dual-stack Service covers only one (Kubernetes issue 114702).
+    """
     def roll_to(node):
         container = {"name": "web", "image": "backend", "readinessProbe": {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 1},
                      "lifecycle": {"preStop": {"sleep": {"seconds": TIMEOUT}}}}
@@ -155,7 +157,7 @@ def test_rollout(lab):
                            "spec": {"selector": {"matchLabels": {"app": "rolling"}}, "template": {"metadata": {"labels": {"app": "rolling"}}, "spec": pod}}})
 
     roll_to(lab.cluster.nodes[0])
-    vips = expose(lab, "rolling", pods=1, externalTrafficPolicy="Local")
+    vips = [vip for family in ("IPv4", "IPv6") for vip in expose(lab, "rolling", 1, [family], externalTrafficPolicy="Local")]
     with contextlib.ExitStack() as stack:
         load, groups = stack.enter_context(requests(lab, vips)), []
         for node in lab.cluster.nodes[1:]:
