@@ -6,6 +6,7 @@
 
 #include "speaker/dataplane/protocol/view.h"
 #include "speaker/health/link_state.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/layer2/forwarding.h"
 
 /*
@@ -25,6 +26,7 @@
 struct absence {
 	usec_t since, seen_at;
 	enum bypass_cause cause; /* as of `seen_at` */
+	bool rebooted;           /* likewise */
 };
 
 static bool forwards_flows(const struct health_node *peer, usec_t now)
@@ -143,7 +145,9 @@ static bool most_lost_speakers(const struct health *h)
 	return 2 * n > health_peer_count(h) + 1;
 }
 
-/* Returns why new connections avoid the endpoints on a peer, and updates its entry in `absences`.
+/*
+ * Returns why new connections avoid the endpoints on a peer, and updates its entry in `absences`.
+ * After a reboot, the peer's pods get START_WAIT to follow its speaker.
  */
 static enum bypass_cause absence_update(struct table *absences, const struct health_node *peer,
 					bool distrusts_speakers, usec_t now)
@@ -151,6 +155,10 @@ static enum bypass_cause absence_update(struct table *absences, const struct hea
 	enum bypass_cause cause = cause_of(peer);
 
 	if (!cause) {
+		const struct absence *last = table_find(absences, peer->name);
+
+		if (last && last->rebooted && now < last->seen_at + START_WAIT)
+			return BYPASS_NO_SPEAKER;
 		table_del(absences, peer->name);
 		return BYPASS_NONE;
 	}
@@ -159,7 +167,7 @@ static enum bypass_cause absence_update(struct table *absences, const struct hea
 
 	if (lost_only_speaker(peer) && (distrusts_speakers || now >= since + SHUTDOWN_MAX))
 		cause = BYPASS_NONE;
-	*a = (struct absence){since, now, cause};
+	*a = (struct absence){since, now, cause, peer->returning};
 	return cause;
 }
 

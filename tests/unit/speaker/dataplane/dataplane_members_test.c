@@ -159,8 +159,21 @@ static void test_rebooted_node(void **state)
 	assert_int_equal(count_bypassed(m), 1);
 	set_status(m, 1, FAULT_NOT_VERIFIED, 0);
 	assert_int_equal(count_bypassed(m), 1);
+	/* The speaker can be ready before the other pods. */
 	set_status(m, 1, FAULT_LINK, 0);
-	assert_int_equal(count_bypassed(m), 0);
+	assert_int_equal(cause(m), BYPASS_NO_SPEAKER);
+	run_passes(m, 2);
+	assert_int_equal(cause(m), BYPASS_NO_SPEAKER);
+	run_passes(m, 3);
+	assert_int_equal(cause(m), BYPASS_NONE);
+
+	/* The pods of a paused node still run. */
+	m->nodes[1].off = true;
+	run_passes(m, 5);
+	assert_int_equal(cause(m), BYPASS_UNREACHABLE);
+	m->nodes[1].off = false;
+	mesh_run(m, SEC);
+	assert_int_equal(cause(m), BYPASS_NONE);
 	mesh_free(m);
 }
 
