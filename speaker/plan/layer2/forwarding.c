@@ -40,8 +40,8 @@ static struct offer offer_of(const struct health_node *from, const char *to)
 
 static bool is_capable(const struct health_node *node)
 {
-	return node && (node->status.flags & (FLAG_FORWARDS_ON_DEMAND | FLAG_NODE_STOPPING)) ==
-			       FLAG_FORWARDS_ON_DEMAND;
+	return node && node->status.flags & FLAG_FORWARDS_ON_DEMAND &&
+	       !node_announced_shutdown(node);
 }
 
 /* Reports whether the node's records describe its rules, which outlast a stalled speaker. */

@@ -204,6 +204,18 @@ static void test_source_shuts_down(void **)
 	expect_quiet();
 }
 
+/* A terminating speaker sets the flag until it learns that only its pod was deleted. */
+static void test_source_gets_sigterm(void **)
+{
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
+	pause_owner();
+	status_set(1, PHASE_READY, CAPABLE | FLAG_NODE_STOPPING);
+	run_for(100 * MS);
+	status_set(1, PHASE_READY, CAPABLE);
+	run_for(100 * MS);
+	assert_true(forwarding_is_ready(f, &vip, "node2"));
+}
+
 /* A speaker that counts as stopped has been silent for the pause grace already. */
 static void test_source_loses_its_speaker(void **)
 {
@@ -345,6 +357,7 @@ int main(void)
 		TEST(test_pause),
 		TEST(test_source_never_confirms),
 		TEST(test_source_shuts_down),
+		TEST(test_source_gets_sigterm),
 		TEST(test_source_loses_its_speaker),
 		TEST(test_announced_shutdown),
 		TEST(test_owner_cannot_forward),
