@@ -38,10 +38,14 @@ static struct offer offer_of(const struct health_node *from, const char *to)
 	return (struct offer){distance, rd_u8(&value)};
 }
 
-static bool is_capable(const struct health_node *node)
+/* Reports whether this node could send copies to the peer, whatever the peer's speaker supports. */
+static bool can_send_to(const struct forwarding *f, const struct health_node *peer)
 {
-	return node && node->status.flags & FLAG_FORWARDS_ON_DEMAND &&
-	       !node_announced_shutdown(node);
+	const struct health_node *self = health_self(f->ctx->health);
+
+	return peer && peer != self && self->status.flags & FLAG_FORWARDS_ON_DEMAND &&
+	       !node_announced_shutdown(self) && !node_announced_shutdown(peer) &&
+	       links_find_by_subnet(f->ctx->links, &peer->addr);
 }
 
 /* Reports whether the node's records describe its rules, which outlast a stalled speaker. */
@@ -53,11 +57,9 @@ static bool is_current(const struct health_node *node)
 
 bool forwarding_is_possible(const struct forwarding *f, const char *node)
 {
-	const struct health_node *self = health_self(f->ctx->health);
 	const struct health_node *peer = node ? health_find(f->ctx->health, node) : NULL;
 
-	return peer != self && is_capable(self) && is_capable(peer) &&
-	       links_find_by_subnet(f->ctx->links, &peer->addr);
+	return can_send_to(f, peer) && peer->status.flags & FLAG_FORWARDS_ON_DEMAND;
 }
 
 bool forwarding_is_ready(const struct forwarding *f, const struct ip *vip, const char *from)
@@ -120,9 +122,11 @@ static void sources_inherit(struct forwarding *f, usec_t now)
 /* Makes a source a peer, or waits for it. Returns false if no connection can use it any more. */
 static bool source_update(struct forwarding *f, const char *name, struct source *s, usec_t now)
 {
-	if (!forwarding_is_possible(f, name))
-		return false;
 	const struct health_node *node = health_find(f->ctx->health, name);
+
+	/* The source's flags are no evidence, because a new speaker starts without them. */
+	if (!can_send_to(f, node))
+		return false;
 	struct offer offer = offer_of(node, f->ctx->opt->node_name);
 
 	s->active = offer.flags & FORWARDING_ACTIVE;

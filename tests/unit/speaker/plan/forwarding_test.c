@@ -204,16 +204,39 @@ static void test_source_shuts_down(void **)
 	expect_quiet();
 }
 
-/* A terminating speaker sets the flag until it learns that only its pod was deleted. */
-static void test_source_gets_sigterm(void **)
+/*
+ * The old speaker sets FLAG_NODE_STOPPING until it learns that only its pod was deleted. The new
+ * one is not CAPABLE until it has tested the kernel.
+ */
+static void test_source_gets_a_new_speaker(void **)
+{
+	static const struct node_status steps[] = {
+		{PHASE_READY, 0, CAPABLE | FLAG_NODE_STOPPING},
+		{PHASE_NOT_READY, 0, CAPABLE},
+		{PHASE_NOT_READY},
+		{PHASE_READY},
+		{PHASE_READY, 0, CAPABLE},
+	};
+
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
+	pause_owner();
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		status_set(1, steps[i].phase, steps[i].flags);
+		run_for(100 * MS);
+		assert_true(holds() || forwarding_is_ready(f, &vip, "node2"));
+	}
+	assert_true(forwarding_is_ready(f, &vip, "node2"));
+}
+
+/* The source's new speaker has forwarding turned off. */
+static void test_source_stops_forwarding(void **)
 {
 	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
 	pause_owner();
-	status_set(1, PHASE_READY, CAPABLE | FLAG_NODE_STOPPING);
-	run_for(100 * MS);
-	status_set(1, PHASE_READY, CAPABLE);
-	run_for(100 * MS);
-	assert_true(forwarding_is_ready(f, &vip, "node2"));
+	offer_set(1, "node1", 0, 0);
+	status_set(1, PHASE_READY, 0);
+	run_for(PAUSE_GRACE + 2 * S);
+	expect_quiet();
 }
 
 /* A speaker that counts as stopped has been silent for the pause grace already. */
@@ -357,7 +380,8 @@ int main(void)
 		TEST(test_pause),
 		TEST(test_source_never_confirms),
 		TEST(test_source_shuts_down),
-		TEST(test_source_gets_sigterm),
+		TEST(test_source_gets_a_new_speaker),
+		TEST(test_source_stops_forwarding),
 		TEST(test_source_loses_its_speaker),
 		TEST(test_announced_shutdown),
 		TEST(test_owner_cannot_forward),
