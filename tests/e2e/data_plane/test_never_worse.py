@@ -73,21 +73,27 @@ def service(lab, pool, client, **spec):
         vips = lab.wait_addresses(name, 2)
         for vip in vips:
             lab.wait(lambda vip=vip: replies(client, vip, count=3, timeout=1) == 3, TIMEOUT, f"replies from {vip}")
+        # The replies can come from the node that had the IP in an earlier test.
+        wait_next_hop(lab, lab.dmz if pool == "dmz" else client, vips, is_node1=True)
         announce(lab, pool, *lab.cluster.nodes)
         yield vips
     finally:
         lab.api.delete("Service", name, lab.namespace)
 
 
-def wait_moved(lab, neighbor, vips):
-    """Waits until a machine on the VIPs' network no longer sends to node1."""
+def wait_next_hop(lab, neighbor, vips, is_node1):
+    """Waits until a machine on the VIPs' network sends to node1, or to another node."""
     own = lab.cluster.nodes[0].ns.run(["ip", "link"]).stdout
 
-    def moved(vip):
+    def matches(vip):
         mac = neighbor.ns.run(["ip", "neighbor", "show", vip]).stdout.partition("lladdr ")[2][:17]
-        return mac and mac not in own
+        return mac and (mac in own) == is_node1
 
-    lab.wait(lambda: all(map(moved, vips)), TIMEOUT, "the move")
+    lab.wait(lambda: all(map(matches, vips)), TIMEOUT, "node1's announcement" if is_node1 else "the move")
+
+
+def wait_moved(lab, neighbor, vips):
+    wait_next_hop(lab, neighbor, vips, is_node1=False)
 
 
 class Listeners(contextlib.ExitStack):
@@ -167,6 +173,7 @@ def test_service_on_a_shared_vip_is_deleted(site):
         vips = site.wait_addresses(name)
         annotations = {**annotations, "metallb.io/loadBalancerIPs": vips[0]}
     site.wait_served(vips[0], TIMEOUT)
+    assert wait_owner(site, vips[0]) is site.cluster.nodes[0]
     announce(site, "lan", *site.cluster.nodes)
     with Listeners(client, vips) as listeners:
         pause(site, vips)
