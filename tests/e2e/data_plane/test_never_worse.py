@@ -21,6 +21,7 @@ from tests.e2e.data_plane.defaults import TIMEOUT, replace_speakers, wait_no_rul
 from tests.e2e.data_plane.return_gateway import add_network, entries, replies
 from tests.e2e.data_plane.spread import remote_buckets
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, repeat_write, wait_installed
+from tests.e2e.layer2.timing import PREEMPTION_S
 
 _numbers = itertools.count(1)
 
@@ -32,6 +33,7 @@ def _site():
         for node in cluster.nodes:
             node.ns.ip(*(f"route replace default via {ip}" for ip in (cluster.client().ip4, cluster.client().ip6)))
         install(cluster)
+        settled_at = time.monotonic() + PREEMPTION_S
         lab = Lab(cluster)
         lab.dmz, lab.keeps = dmz, False
         lab.pool("lan", [cluster.plan.pool4(), cluster.plan.pool6()])
@@ -41,6 +43,7 @@ def _site():
         lab.backend("web", replicas=3, anti_affinity=True)
         (last,) = [pod for pod in cluster.pods(lab.namespace, app="web") if pod["spec"]["nodeName"] == cluster.nodes[2].name]
         lab.api.patch("Pod", last["metadata"]["name"], {"metadata": {"labels": {"last": "true"}}}, lab.namespace)
+        time.sleep(max(0, settled_at - time.monotonic()))  # Until then, node1 would not keep its VIPs.
         yield lab
 
 
