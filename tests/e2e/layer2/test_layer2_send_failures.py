@@ -67,7 +67,7 @@ def test_report_ends_when_the_node_has_no_vip(lab):
     """The node then sends nothing that could show a repair."""
     address = announce_service(lab)
     owner = lab.wait_single_owner(address)
-    with resolving(lab, address), refused(owner, "ether type arp"):
+    with resolving(lab, address), refused(owner, f"arp saddr ip != {owner.plan.ip4}"):  # The kernel must still resolve the peers.
         wait_output(lab, ["status"], 1, f"{owner.name} cannot send ARP")
         lab.cluster.api.delete("Service", "web", lab.namespace)
         lab.cluster.wait_for(lambda: cli(lab.cluster, "status")[0] == 0, 30, "the report to end before it expires", 0.5)
