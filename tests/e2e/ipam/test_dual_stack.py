@@ -61,7 +61,7 @@ def test_internal_service_gets_no_public_ip(lab):
 def test_preparation_for_a_rollback(lab):
     """The guide's command finds the Services with IPs from two pools, and its remedy keeps their first IP."""
     def listed():
-        (command,) = docs.commands("how-to/migration-rollback", "Roll back to MetalLB")
+        (command,) = (line for line in docs.commands("how-to/migration-rollback", "Roll back to MetalLB") if "get services" in line)
         text = subprocess.run(command, shell=True, env=lab.cluster.kubectl_env(), capture_output=True, text=True, check=True).stdout
         return {line.split()[1] for line in text.splitlines() if "," in line}
 
