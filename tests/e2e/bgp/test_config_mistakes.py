@@ -39,14 +39,15 @@ def wait_errors(lab, *objects):
     lab.wait(lambda: all(reported(node) == set(objects) for node in lab.cluster.nodes), 20, f"errors about {objects}")
 
 
-def assert_reported(lab, kind, name):
+def assert_reported(lab, kind, name, affects_web=True):
     wait_errors(lab, (kind, name))
     uid = lab.api.get(kind, name, SYSTEM)["metadata"]["uid"]
     events = f"involvedObject.uid={uid},reason=ConfigurationError"
     lab.wait(lambda: any(PREVIOUS in e["message"] for e in lab.api.list("Event", SYSTEM, fieldSelector=events)), 20, "the Event")
     for command, expected in (["status"], 1), (["doctor"], 1), (["why", f"{lab.namespace}/web"], 0):
         status, text = plugin(lab, *command)
-        assert status == expected and f"{kind} {name}: " in text and PREVIOUS in text, text
+        shown = affects_web or command[0] != "why"
+        assert (status, f"{kind} {name}: " in text, PREVIOUS in text) == (expected, shown, shown), text
         assert "not announced" not in text and "no valid IPAddressPool" not in text, text
 
 
@@ -195,7 +196,7 @@ def test_overlap_keeps_the_vip_after_every_pod_has_restarted(lab):
         with no_admission(lab.cluster):
             patch(lab, "IPAddressPool", "first", addresses=[lab.cluster.plan.pool4(8, 2), lab.cluster.plan.pool4(0, 4)])
         assert lab.owner(vip)
-        assert_reported(lab, "IPAddressPool", "first")
+        assert_reported(lab, "IPAddressPool", "first", affects_web=False)
         lab.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
         lab.cluster.kubectl("-n", SYSTEM, "rollout", "status", "daemonset/speaker", "--timeout=120s")
         wait_errors(lab, ("IPAddressPool", "second"))
