@@ -223,7 +223,8 @@ def test_stopped_router_marks_only_bgp_services(lab, page, router):
     frr.kill()
     page.wait(f"{text_of('problems')}.includes('BGPPeer tor: session down') && {service_text(f'{lab.namespace}/web')}.includes('(at risk)')")
     assert page.run(text_of("problems-count")).endswith("; 1 Service at risk")
-    page.wait("[...document.querySelectorAll('#moves li')].slice(0, 3).filter((line) => /^.{8}BGPPeer torsession down/.test(line.textContent)).length === 3")
+    sessions = "[...document.querySelectorAll('#moves li')].map((line) => line.textContent).filter((text) => text.includes('BGPPeer'))"
+    page.wait(sessions + ".slice(0, 3).filter((text) => /^.{8}BGPPeer torsession down/.test(text)).length === 3")
     assert "session down" in plugin(lab, "why", f"{lab.namespace}/web").stdout
     result = plugin(lab, "why", f"{lab.namespace}/lan")
     assert result.stdout.startswith(f"{lab.namespace}/lan is announced\n") and "BGPPeer" not in result.stdout, result.stdout
