@@ -341,6 +341,12 @@ class RouteMonitor(Worker):
     def observations(self):
         return [(at, f"route to {address} via {sorted(hops)}") for address, seen in self.seen.items() for at, hops in zip(self._times, seen)]
 
+    def rehashed(self, address, request):
+        """Reports whether the request was reset while the address's next hops changed. A change is recorded up to 0.5 s late."""
+        seen = self.seen[address]
+        changes = [at for at, old, new in zip(self._times[1:], seen, seen[1:]) if old != new]
+        return request.error.startswith("ConnectionResetError") and any(request.at < at < request.at + request.seconds + 0.5 for at in changes)
+
     def _record(self):
         self._times.append(time.monotonic())
         for address, seen in self.seen.items():

@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from tests.cluster import traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
 
@@ -37,10 +38,11 @@ def web_pods(cluster, node):
     return [pod for pod in cluster.pods("default", app="web") if pod["spec"].get("nodeName") == node.name]
 
 
-def assert_served(loads, start, after_s):
-    """Asserts that no request failed that began more than `after_s` seconds after `start`."""
-    failed = {name: [(round(request.at - start, 2), request.error) for request in load.failed()] for name, load in loads.items()}
-    print({name: f"{len(failed[name])} of {len(load.requests)} requests failed" for name, load in loads.items()})
+def assert_served(loads, start, after_s, routes=None):
+    """Asserts that no request failed that began more than `after_s` seconds after `start`, unless `routes` shows that the router rehashed it."""
+    failed = {name: [(round(request.at - start, 2), request.error) for request in load.failed()
+                     if not (routes and name == "BGP" and routes.rehashed(node_loss.BGP_VIP, request))] for name, load in loads.items()}
+    print({name: f"{len(load.failed())} of {len(load.requests)} requests failed" for name, load in loads.items()})
     assert all(any(request.at > start + after_s for request in load.requests) for load in loads.values())
     late = {name: [item for item in items if item[0] > after_s] for name, items in failed.items()}
     summary = [f"{name}: {len(items)} failed, from {min(items)} to {max(items)}" for name, items in late.items() if items]
@@ -52,7 +54,7 @@ def assert_served(loads, start, after_s):
 def test_reboot(kubeadm, admin, worker, until_not_ready):
     """No request fails after the first second of the shutdown. The node boots after 15 s, or once it is NotReady."""
     node = kubeadm.node(worker)
-    with node_loss.under_load(kubeadm) as loads:
+    with traffic.RouteMonitor(kubeadm.router, [node_loss.BGP_VIP]) as routes, node_loss.under_load(kubeadm) as loads:
         start = node.begin_shutdown()
         time.sleep(SHUTDOWN_S)
         node.power_off()
@@ -68,7 +70,7 @@ def test_reboot(kubeadm, admin, worker, until_not_ready):
         time.sleep(AFTERMATH_S)
     assert not any(start + 1 < request.at < start + SHUTDOWN_S and request.backend == pod for load in loads.values() for request in load.requests), \
         "the node's pod has survived SIGTERM"
-    assert_served(loads, start, 1)
+    assert_served(loads, start, 1, routes)
 
 
 def test_reset_and_delete_the_node(kubeadm, admin):
