@@ -184,8 +184,10 @@ static int probe_open(struct probe *p, sa_family_t family)
 
 static int run_start(struct selftest *t)
 {
-	int r = probe_open(&t->probes[PROBE_V4], AF_INET);
+	int r = dry_run(t->netlink, flows_build(&(struct dataplane_view){.ipvs = proxy_is_ipvs()}));
 
+	if (r == 0)
+		r = probe_open(&t->probes[PROBE_V4], AF_INET);
 	if (r < 0)
 		return r;
 	r = probe_open(&t->probes[PROBE_V6], AF_INET6);

@@ -2,8 +2,8 @@
 /*
  * The startup self-test of the data plane.
  *
- * First, the kernel checks the VIP and bypass rules for kube-proxy's mode without installing them.
- * That reveals missing support, and loads the modules, before a node fails.
+ * First, the kernel checks the VIP, bypass and flow rules for kube-proxy's mode without installing
+ * them. That reveals missing support, and loads the modules, before a node fails.
  *
  * Flow forwarding also requires that the kernel can mark, copy and unmark a TCP segment. Loading
  * the rules does not prove that, because a kernel may accept an expression and skip it at run time.
