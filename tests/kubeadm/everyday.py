@@ -98,10 +98,10 @@ def requests(paths):
 
 
 @contextlib.contextmanager
-def surviving_connections(paths):
+def surviving_connections(paths, **options):
     """Asserts that connections on each of the (client, targets) `paths` outlast the block."""
     with contextlib.ExitStack() as stack:
-        streams = [stack.enter_context(traffic.Streams(*path, count=10, interval=0.2)) for path in paths]
+        streams = [stack.enter_context(traffic.Streams(*path, count=10, interval=0.2, **options)) for path in paths]
         yield
     broken = [each.broken for each in streams]
     assert not any(broken), broken

@@ -218,7 +218,8 @@ def test_network_blip_with_mark_pods_not_ready(kubeadm, admin):
         return kubeadm.get("Lease", node.name, "kube-node-lease")
 
     paths = [(kubeadm.client(), [(edge, 80)])]
-    with requests(paths) as (load,), surviving_connections(paths):
+    # The blip outlasts TCP's retransmission after 6.2 s, and the next ones follow after 12.6 s and 25.4 s.
+    with requests(paths) as (load,), surviving_connections(paths, timeout=30):
         renewed = lease()  # A Lease renewal right after the report would prevent all marking.
         admin.wait(lambda: lease() != renewed, "a Lease renewal")
         kubeadm.lan.port_block(node.port, True)
