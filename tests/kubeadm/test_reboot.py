@@ -52,7 +52,7 @@ def assert_served(loads, start, after_s, routes=None):
 @pytest.mark.parametrize("worker", ["node2", "node3"])
 @pytest.mark.parametrize("until_not_ready", [False, True], ids=["quick", "slow"])
 def test_reboot(kubeadm, admin, worker, until_not_ready):
-    """No request fails after the first second of the shutdown. The node boots after 15 s, or once it is NotReady."""
+    """After the first second of the shutdown, only the router's rehash fails requests. The node boots after 15 s, or once it is NotReady."""
     node = kubeadm.node(worker)
     with traffic.RouteMonitor(kubeadm.router, [node_loss.BGP_VIP]) as routes, node_loss.under_load(kubeadm) as loads:
         start = node.begin_shutdown()
