@@ -12,12 +12,13 @@
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
 Closing a cluster raises an error if one of our programs has crashed (tests/support/crashes.py).
 
-Cluster(nodes, images, faults, node_labels, proxy_mode, overlay)
+Cluster(nodes, images, faults, node_labels, proxy_mode, overlay, pod_link)
   images       image name -> files (images.py); default: metallb-c (see product_image()),
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
   proxy_mode   kube-proxy's mode: iptables or nftables; default: $METALLB_PROXY_MODE, or else iptables
   overlay      True: the pod network is a VXLAN overlay with masquerading (cni.py); by default it is routed
+  pod_link     the prefix of the names of the pods' interfaces on the nodes
 
 The binaries come from $KUBEBUILDER_ASSETS or hack/kube-assets (real.py).
 

@@ -44,7 +44,7 @@ class Agent:
         self.boot_id_file.write_text(config["boot_id"] + "\n", encoding="utf-8")
         self.client = None
         self.session = None
-        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"], config["pod_mtu"], self.state)
+        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"], config["pod_mtu"], config["pod_link"], self.state)
         self.network_ready = asyncio.Event()
         self.sources = None
         self.pods = {}

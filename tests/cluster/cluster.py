@@ -62,7 +62,8 @@ class Faults:
 class Cluster:
     """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
-    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, proxy_mode=real.PROXY_MODE, overlay=False, plan=None):
+    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, proxy_mode=real.PROXY_MODE, overlay=False, plan=None, pod_link="pod"):
+        self.pod_link = pod_link
         self.overlay = overlay
         self.proxy_mode = proxy_mode
         self.node_count = nodes

@@ -159,11 +159,11 @@ class Bridge:
         self._mac_prefix = mac_prefix
         self._ports = 0
 
-    def plug(self, ns, ifname="eth0", addresses=()):
+    def plug(self, ns, ifname="eth0", addresses=(), mac=None):
         """Gives ns an interface on this bridge; returns the name of the bridge's port."""
         self._ports += 1
         port = f"port{self._ports}"
-        mac = f"{self._mac_prefix}:{self._ports >> 8:02x}:{self._ports & 255:02x}"
+        mac = mac or f"{self._mac_prefix}:{self._ports >> 8:02x}:{self._ports & 255:02x}"
         self.ns.ip(f"link add {port} type veth peer name {ifname} address {mac} netns {ns.path}")
         self.ns.ip(f"link set {port} master br0", f"link set {port} up")
         # Skip DAD so that the addresses are usable immediately.

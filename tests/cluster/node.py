@@ -116,6 +116,7 @@ class Node:
             "api_port": cluster.pod_api_port,
             "images": cluster.images,
             "pod_mtu": cni.TUNNEL_MTU if cluster.overlay else 1500,
+            "pod_link": cluster.pod_link,
             "version": "v%d.%d.0" % cluster.control_plane.version,
             "boot_id": str(uuid.uuid4()),
         }
@@ -203,7 +204,7 @@ class Node:
 
     def _pod_links(self):
         links = json.loads(self.ns.run(["ip", "-json", "link", "show", "type", "veth"]).stdout or "[]")
-        return [link["ifname"] for link in links if link["ifname"].startswith("pod")]
+        return [link["ifname"] for link in links if link["ifname"].startswith(self.cluster.pod_link)]
 
     def partition(self):
         """Takes the node's link down. Its processes keep running."""

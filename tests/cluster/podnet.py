@@ -16,8 +16,8 @@ GATEWAY6 = "fe80::1"
 class PodNetwork:
     """Allocates one node's pod IPs and links. `state` is a directory that survives a reboot."""
 
-    def __init__(self, pod_cidr4, pod_cidr6, mtu, state):
-        self._mtu = mtu
+    def __init__(self, pod_cidr4, pod_cidr6, mtu, link_prefix, state):
+        self._mtu, self._link_prefix = mtu, link_prefix
         self._net4 = ipaddress.ip_network(pod_cidr4)
         self._net6 = ipaddress.ip_network(pod_cidr6)
         self._used = set()
@@ -37,7 +37,7 @@ class PodNetwork:
         self._last.write_text(f"{number:3}")
         address4, address6 = str(self._net4[number]), str(self._net6[number])
         ns = netns.Netns.create(name)
-        link = f"pod{number}"
+        link = f"{self._link_prefix}{number}"
         self._node_ns.ip(
             f"link add {link} mtu {self._mtu} type veth peer name eth0 mtu {self._mtu} netns {ns.path}",
             f"address add {GATEWAY4}/32 dev {link}",
@@ -55,6 +55,6 @@ class PodNetwork:
         return ns, number, [address4, address6]
 
     def detach(self, ns, number):
-        self._node_ns.ip(f"link delete pod{number}")
+        self._node_ns.ip(f"link delete {self._link_prefix}{number}")
         ns.close()
         self._used.discard(number)

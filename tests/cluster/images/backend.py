@@ -6,8 +6,10 @@ GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"
 GET /echo      a line with HOSTNAME, then everything that the client sends (no HTTP header)
 GET /fill      an endless stream of data
 GET /download  8 KiB at 1 KiB per second (no HTTP header)
+GET /flow/MODE a line "HOSTNAME CLIENT-ADDRESS", then as /echo or /fill. The mode "sink" sends a datagram to the "ADDRESS PORT" in each line.
 GET /unready   makes /healthz return 503 until GET /ready
 
+A datagram "session ..." gets the reply "HOSTNAME CLIENT-ADDRESS", but only from an address and port that has sent "session join".
 With GREETING in the environment, the reply to / is that text and the pod's name.
 With DRAIN_SECONDS, SIGTERM closes the listener, and open connections are served for that long.
 """
@@ -39,13 +41,19 @@ def respond(path, peer):
 
 
 async def echo(reader, writer):
-    writer.write(f"{socket.gethostname()}\n".encode())
     while data := await reader.read(65536):
         writer.write(data)
         await writer.drain()
 
 
-async def fill(writer):
+async def sink(reader, _writer):
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as receipts:
+        async for line in reader:
+            address, port = line.decode().split()
+            receipts.sendto(b".", (address, int(port)))
+
+
+async def fill(_reader, writer):
     while True:
         writer.write(bytes(65536))
         await writer.drain()
@@ -62,14 +70,19 @@ async def serve(reader, writer):
     try:
         request = await reader.readuntil(b"\r\n\r\n")
         path = request.split(b" ")[1].decode()
+        if path.startswith("/flow/"):
+            writer.write(f"{socket.gethostname()} {writer.get_extra_info('peername')[0]}\n".encode())
+            await {"echo": echo, "fill": fill, "sink": sink}[path.removeprefix("/flow/")](reader, writer)
+            return
         if path == "/echo":
+            writer.write(f"{socket.gethostname()}\n".encode())
             await echo(reader, writer)
             return
         if path == "/download":
             await download(writer)
             return
         if path == "/fill":
-            await fill(writer)
+            await fill(reader, writer)
         writer.write(respond(path, writer.get_extra_info("peername")))
         await writer.drain()
     except (ConnectionError, asyncio.IncompleteReadError, asyncio.LimitOverrunError, IndexError) as error:
@@ -80,10 +93,15 @@ async def serve(reader, writer):
 
 class Echo(asyncio.DatagramProtocol):
     def connection_made(self, transport):
-        self.transport = transport
+        self.transport, self.sessions = transport, set()
 
     def datagram_received(self, data, addr):
-        self.transport.sendto(socket.gethostname().encode() + b" " + data, addr)
+        if data == b"session join":
+            self.sessions.add(addr)
+        if not data.startswith(b"session "):
+            self.transport.sendto(socket.gethostname().encode() + b" " + data, addr)
+        elif addr in self.sessions:
+            self.transport.sendto(f"{socket.gethostname()} {addr[0]}".encode(), addr)
 
 
 async def main():

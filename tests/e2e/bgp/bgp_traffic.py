@@ -41,7 +41,7 @@ def set_withdraw(lab, value):
 
 def client_behind(lab, frr):
     """Returns a client that reaches the VIPs through the router's BGP routes."""
-    frr.machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv4.fib_multipath_hash_policy": 1})
+    frr.machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv4.fib_multipath_hash_policy": 3, "net.ipv4.fib_multipath_hash_fields": 0x37})
     remote = lab.cluster.client("behind-router")
     remote.ns.ip(f"route replace {POOL4} via {frr.machine.ip4}")
     return remote

@@ -4,7 +4,7 @@
 A neighbor is a dict: name, address (the speaker's; "" if unnumbered), interface, asn (the speaker's), local (the
 router's address), families ("4", "6", "46"), password, multihop, enh (extended next hop), old (two-octet ASNs), gr
 (graceful restart), bfd (enables BFD; for FRR a profile name or ""), active (the router connects too),
-ttl_security (hops).
+ttl_security (hops), stock (the router keeps its default timers and behavior).
 A route is a dict: next_hops, as_path, local_pref, communities, large.
 """
 
@@ -95,13 +95,14 @@ class Frr(Router):
             " no bgp default ipv4-unicast",
             " no bgp network import-check",
             " bgp log-neighbor-changes",
-            " bgp graceful-restart notification",
         ]
+        if not any(n.get("stock") for n in self.neighbors):
+            lines.append(" bgp graceful-restart notification")
         for n in self.neighbors:
             address = n["address"] or n["interface"]
             peer_as = "remote-as external" if not n["address"] else f"remote-as {n['asn']}"
             lines.append(f" neighbor {address} " + (peer_as if n["address"] else f"interface {peer_as}"))
-            if n["address"] and not n.get("active"):
+            if n["address"] and not n.get("active") and not n.get("stock"):
                 lines.append(f" neighbor {address} passive")
             if n.get("password"):
                 lines.append(f" neighbor {address} password {n['password']}")
@@ -117,8 +118,8 @@ class Frr(Router):
                 lines.append(f" neighbor {address} capability extended-nexthop")
             if "bfd" in n:
                 lines.append(f" neighbor {address} bfd" + (f" profile {n['bfd']}" if n["bfd"] else ""))
-            lines.append(f" neighbor {address} timers 3 {n.get('hold', 9)}")
-            lines.append(f" neighbor {address} timers connect 1")
+            if not n.get("stock"):
+                lines += [f" neighbor {address} timers 3 {n.get('hold', 9)}", f" neighbor {address} timers connect 1"]
         for family, word in (("4", "ipv4"), ("6", "ipv6")):
             lines.append(f" address-family {word} unicast")
             for n in self.neighbors:
@@ -224,7 +225,8 @@ class Bird(Router):
             lines.append("  enable as4 off;")
         if "bfd" in n:
             lines.append("  bfd on;")
-        lines += ["  error wait time 1, 2;", f"  hold time {n.get('hold', 9)};", "  graceful restart on;"]
+        if not n.get("stock"):
+            lines += ["  error wait time 1, 2;", f"  hold time {n.get('hold', 9)};", "  graceful restart on;"]
         if "4" in n["families"]:
             enh = " extended next hop;" if n.get("enh") else ""
             lines.append(f"  ipv4 {{ import all; export none;{enh} import table on; }};")
@@ -296,7 +298,8 @@ class Gobgp(Router):
             if n.get("password"):
                 lines.append(f'auth-password = "{n["password"]}"')
             lines += ["[neighbors.transport.config]", "passive-mode = true"]
-            lines += ["[neighbors.timers.config]", f"hold-time = {n.get('hold', 9)}", "keepalive-interval = 3"]
+            if not n.get("stock"):
+                lines += ["[neighbors.timers.config]", f"hold-time = {n.get('hold', 9)}", "keepalive-interval = 3"]
             if n.get("multihop") and n["asn"] != self.asn:
                 lines += ["[neighbors.ebgp-multihop.config]", "enabled = true", "multihop-ttl = 5"]
             if n.get("gr"):
