@@ -23,6 +23,7 @@
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/netlink.h"
+#include "speaker/net/readyz.h"
 #include "speaker/plan/bgp/sessions.h"
 #include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
@@ -124,12 +125,21 @@ static void on_own_pod(void *user, const struct kube_result *result)
 	step_request(s);
 }
 
+static void on_api_readyz(void *user, const struct kube_result *result)
+{
+	struct speaker *s = user;
+
+	plan_recv_readyz(s->plan, result, clock_now());
+	step_request(s);
+}
+
 /* Called only during termination. The client cancels pending requests when the process exits. */
 static void own_pod_read(struct speaker *s)
 {
 	struct kube_ref pod = {&kube_pods, s->opt->ns, s->opt->pod_name, NULL};
 
 	kube_client_get(s->client, &pod, on_own_pod, s);
+	kube_client_get_path(s->client, READYZ_WITHOUT_ETCD, on_api_readyz, s);
 }
 
 /* After the termination signal, the note belongs to the next speaker. */

@@ -255,6 +255,13 @@ void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now)
 	lifecycle_tick_stop(p);
 }
 
+void plan_recv_readyz(struct plan *p, const struct kube_result *result, usec_t now)
+{
+	p->now = now;
+	termination_recv_readyz(&p->termination, &p->ctx, result, now);
+	lifecycle_tick_stop(p);
+}
+
 usec_t plan_exit_deadline(const struct plan *p)
 {
 	return termination_exit_deadline(&p->termination, sessions_is_draining(p->ctx.sessions));

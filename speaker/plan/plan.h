@@ -116,8 +116,9 @@ usec_t plan_deadline(const struct plan *p);
 void plan_shutdown(struct plan *p, usec_t now);
 /* Reports whether peers have been notified and any VIP release or BGP drain is complete. */
 bool plan_can_exit(const struct plan *p);
-/* Passes the result of a request that PLAN_READ_POD asked for. */
+/* These two pass the results of the requests that PLAN_READ_POD asked for. */
 void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now);
+void plan_recv_readyz(struct plan *p, const struct kube_result *result, usec_t now);
 /* Returns when to exit even if plan_can_exit() is still false, or USEC_NEVER. */
 usec_t plan_exit_deadline(const struct plan *p);
 /* Ends the lifecycle, before the process exits. Only the outbox may be used afterward. */

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "speaker/net/readyz.h"
+
 /*
  * The wait for the API server takes a third of the pod's termination grace period, within these
  * limits. The period is 30 s in our manifests and 2 s in MetalLB's.
@@ -13,6 +15,7 @@
 /* Repeating the request gets past an error or a stalled connection. */
 #define READ_INTERVAL     (500 * USEC_PER_MSEC)
 #define UNREACHABLE_READS 2 /* The first may fail because its connection was stale. */
+#define STOPPING_READS    2 /* A stopping API server gets READ_INTERVAL to return the pod. */
 #define HANDOVER_TIMEOUT  (1 * USEC_PER_SEC)     /* from the decision */
 #define EXIT_TIMEOUT      (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
 #define DRAIN_TIMEOUT     (25 * USEC_PER_SEC)    /* from the signal */
@@ -88,6 +91,14 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 		decide(t, ctx, TERMINATION_RESTART, "the pod is being deleted", now);
 	else
 		decide(t, ctx, TERMINATION_SHUTDOWN, "the pod is not being deleted", now);
+}
+
+void termination_recv_readyz(struct termination *t, const struct plan_context *ctx,
+			     const struct kube_result *result, usec_t now)
+{
+	if (is_pending(t) && readyz_reports_shutdown(result->text) &&
+	    ++t->n_stopping == STOPPING_READS)
+		decide(t, ctx, TERMINATION_SHUTDOWN, "the API server is stopping", now);
 }
 
 usec_t termination_deadline(const struct termination *t)

@@ -22,6 +22,7 @@ struct termination {
 	enum termination_cause cause; /* Once known, the cause does not change. */
 	bool pod_deleted;             /* TERMINATION_RESTART rests on evidence. */
 	unsigned n_unreachable;       /* reads of the pod that failed without an HTTP response */
+	unsigned n_stopping;          /* responses in which the API server reported its shutdown */
 	usec_t begun_at, decided_at;
 	usec_t give_up_at; /* when to stop waiting for the API server */
 	usec_t read_at;    /* when to read the pod again */
@@ -30,13 +31,20 @@ struct termination {
 /* Starts the classification when the signal arrives. Call it before the other functions. */
 void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now);
 /*
- * Evaluates the cache and the timers. Returns true if the caller must send a GET request for this
- * speaker's pod. Earlier requests stay in flight, because the API server may only be slow.
+ * Evaluates the cache and the timers. Returns true if the caller must send GET requests for this
+ * speaker's pod and for READYZ_WITHOUT_ETCD. Earlier requests stay in flight, because the API
+ * server may only be slow.
  */
 bool termination_tick(struct termination *t, const struct plan_context *ctx, usec_t now);
-/* Evaluates the result of such a request. HTTP errors other than 404 Not Found are no evidence. */
+/* Evaluates the result of a request for the pod. Of HTTP errors, only 404 Not Found is evidence. */
 void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 			  const struct kube_result *result, usec_t now);
+/*
+ * Evaluates the result of the other request. An API server that stops together with its etcd
+ * accepts reads for up to 20 s, but completes none.
+ */
+void termination_recv_readyz(struct termination *t, const struct plan_context *ctx,
+			     const struct kube_result *result, usec_t now);
 /* Returns when to call termination_tick(), or USEC_NEVER. */
 usec_t termination_deadline(const struct termination *t);
 /*

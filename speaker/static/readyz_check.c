@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/static/readyz_check.h"
 
-#include <string.h>
+#include "speaker/net/readyz.h"
 
 static usec_t timeout_of(const struct readyz_check *c)
 {
@@ -23,9 +23,8 @@ usec_t readyz_check_begin(struct readyz_check *c, usec_t now, struct buf *url)
 	bool v6 = c->address.family == IP_V6;
 	char host[IP_STR_MAX];
 
-	buf_printf(url, "https://%s%s%s:%u/readyz%s", v6 ? "[" : "", ip_format(&c->address, host),
-		   v6 ? "]" : "", c->port,
-		   c->with_etcd ? "" : "?exclude=etcd&exclude=etcd-readiness");
+	buf_printf(url, "https://%s%s%s:%u%s", v6 ? "[" : "", ip_format(&c->address, host),
+		   v6 ? "]" : "", c->port, c->with_etcd ? "/readyz" : READYZ_WITHOUT_ETCD);
 	c->sent_at = now;
 	c->due = USEC_NEVER;
 	return timeout_of(c);
@@ -41,5 +40,5 @@ enum readyz_result readyz_check_end(struct readyz_check *c, int status, const ch
 		return READYZ_OK;
 	if (status == 401 || status == 403)
 		return READYZ_UNAUTHORIZED;
-	return strstr(body, "[-]shutdown") ? READYZ_SHUTDOWN : READYZ_FAILED;
+	return readyz_reports_shutdown(body) ? READYZ_SHUTDOWN : READYZ_FAILED;
 }

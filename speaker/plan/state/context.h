@@ -29,7 +29,7 @@ enum plan_change {
 	PLAN_SHARES = 32,      /* The nodes used by spreadConnections may have changed. */
 	PLAN_HEALTH = 64,      /* plan_health_report() or a node's state may have changed. */
 	PLAN_DECISIONS = 128,  /* `decisions` changed. */
-	PLAN_READ_POD = 256,   /* GET this speaker's Pod and call plan_recv_pod(). */
+	PLAN_READ_POD = 256,   /* Send the requests that termination_tick() describes. */
 	PLAN_FAULTS = 512,     /* plan_health_report() changed, but no node's state did. */
 	PLAN_STATUSES = 1024,  /* Any ServiceBGPStatus may be outdated. Handled within the plan. */
 	PLAN_LIFECYCLE = 2048, /* The state changed, or the speaker is still not ready. */
