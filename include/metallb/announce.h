@@ -130,6 +130,7 @@ struct announce_counts {
 	size_t n_serving;      /* including those on nodes that the view does not know */
 	size_t n_without_node; /* those that name no node */
 	bool has_address;      /* true of at least one endpoint */
+	bool has_terminating;  /* the same, but including the endpoints that do not serve */
 	/* The nodes of the view that have a serving endpoint, in no particular order. */
 	struct announce_host *hosts;
 	size_t n_hosts;

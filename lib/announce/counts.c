@@ -53,6 +53,7 @@ const struct announce_counts *announce_count(const struct announce_view *view,
 	c->positions = arena_calloc(a, view->n_nodes, sizeof(*c->positions));
 	for (size_t i = 0; i < in->n_slices; i++) {
 		slice_for_each (in->slices[i], ep) {
+			c->has_terminating |= ep.terminating == TRI_TRUE;
 			if (!announce_endpoint_is_serving(&ep))
 				continue;
 			const struct view_node *node = node_find(view, ep.node_name);

@@ -291,6 +291,8 @@ static bool reconcile(struct dataplane *d, usec_t now)
 		view_add_vips(&q.view, &from, &ctx->decisions, ctx->cfg, a);
 		view_add_moved(&q.view, &ctx->forwarding->vips, a);
 	}
+	if (q.actions[FEATURE_FLOWS] == FEATURE_UPDATE)
+		view_add_pods(&q.view, &ctx->forwarding->vips, a);
 	request_send(d, &q);
 	return true;
 }

@@ -138,11 +138,16 @@ void features_append_return_problem(const struct features *f, const char *routin
 
 /* ---- inputs ---- */
 
-static bool depends_on(enum feature_id id, enum dataplane_input input)
+static bool has_flows(const struct features *f)
+{
+	return f->flows == FLOWS_ALWAYS || f->flows_demanded;
+}
+
+static bool depends_on(const struct features *f, enum feature_id id, enum dataplane_input input)
 {
 	switch (input) {
 	case DATAPLANE_ENDPOINTS:
-		return id == FEATURE_BYPASS;
+		return id == FEATURE_FLOWS ? has_flows(f) : id == FEATURE_BYPASS && f->any_dead;
 	case DATAPLANE_DECISIONS:
 		return id != FEATURE_SPREAD;
 	case DATAPLANE_SHARES:
@@ -157,7 +162,7 @@ static bool depends_on(enum feature_id id, enum dataplane_input input)
 static void mark_dirty(struct features *f, enum dataplane_input input)
 {
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		f->items[id].dirty |= depends_on(id, input);
+		f->items[id].dirty |= depends_on(f, id, input);
 }
 
 void features_invalidate(struct features *f, enum feature_id id)
@@ -179,7 +184,7 @@ void features_changed(struct features *f, enum dataplane_input input, usec_t now
 		f->due = 0; /* features_set_nodes() finds out whether the change matters. */
 		return;
 	}
-	if (is_idle(f) || (input == DATAPLANE_ENDPOINTS && !f->any_dead))
+	if (is_idle(f) || (input == DATAPLANE_ENDPOINTS && !f->any_dead && !has_flows(f)))
 		return;
 	mark_dirty(f, input);
 	/* A failover changes the nodes' traffic shares, so those do not wait for the pause. */

@@ -10,6 +10,7 @@
 #include "speaker/dataplane/protocol/tunnel.h"
 #include "speaker/helper/request.h"
 #include "speaker/net/links.h"
+#include "speaker/plan/layer2/forwarding.h"
 #include "speaker/plan/state/decision.h"
 
 #define PROXY_NAME_LABEL "service.kubernetes.io/service-proxy-name"
@@ -332,4 +333,37 @@ void view_add_moved(struct dataplane_view *v, const struct table *vips, struct a
 		if (vip->family == v->self4.family || vip->family == v->self6.family)
 			moved[v->n_moved++] = *vip;
 	}
+}
+
+/* Appends the IPs of the VIP's pods on this node to `out`. Returns a hash of those on all nodes. */
+static uint32_t pods_collect(const struct dataplane_vip *vip, const char *self, struct buf *out)
+{
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < vip->slices.n; i++) {
+		slice_for_each ((const struct endpointslice *)vip->slices.items[i], ep) {
+			if (ep.address.family != vip->ip.family || !forwarding_may_serve(&ep))
+				continue;
+			hash += table_hash(&ep.address, sizeof(ep.address));
+			if (strcmp(ep.node_name, self) == 0)
+				buf_add(out, &ep.address, sizeof(ep.address));
+		}
+	}
+	return (uint32_t)hash;
+}
+
+void view_add_pods(struct dataplane_view *v, const struct table *moved, struct arena *a)
+{
+	_cleanup_(buf_fini) struct buf pods = {0};
+
+	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
+		if (!service_is_local(vip->service))
+			continue;
+		uint32_t hash = pods_collect(vip, v->self, &pods);
+
+		if (!v->on_demand || table_find_n(moved, &vip->ip, sizeof(vip->ip)))
+			v->pods_hash += hash;
+	}
+	v->n_pods = pods.len / sizeof(*v->pods);
+	v->pods = pods.len ? arena_memdup(a, pods.data, pods.len) : NULL;
 }

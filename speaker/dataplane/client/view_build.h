@@ -43,5 +43,7 @@ void view_add_vips(struct dataplane_view *v, const struct view_sources *from,
 void view_add_moved(struct dataplane_view *v, const struct table *vips, struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */
 uint64_t view_hash_nodes(const struct dataplane_view *v);
+/* Sets `pods` and `pods_hash`, after view_add_vips(). `moved` is as for view_add_moved(). */
+void view_add_pods(struct dataplane_view *v, const struct table *moved, struct arena *a);
 
 #endif

@@ -31,6 +31,7 @@ struct server {
 	struct bypass bypass;
 	struct sweep *sweep;
 	struct tickler tickler;
+	uint32_t pods_hash; /* of the last view for the flow table */
 	struct vxlan vxlan;
 	struct routing routing;
 	struct dataplane_status status;
@@ -64,16 +65,18 @@ static int update_vips(struct server *s, const struct dataplane_view *v, usec_t 
 }
 
 /*
- * A change of the peers replaces the table. Each forwarded connection is then tickled, so that it
- * is either claimed again or reset.
+ * After a change of the peers, which replaces the table, or of the pods, each forwarded connection
+ * is tickled, so that it is either claimed again or reset.
  */
 static int update_flows(struct server *s, const struct dataplane_view *v, usec_t now)
 {
 	struct reconciler *table = &s->tables[FEATURE_FLOWS];
 	struct ruleset *rules = flows_build(v);
 
-	if (!table->synced || !ruleset_same_program(table->installed, rules))
+	if (!table->synced || !ruleset_same_program(table->installed, rules) ||
+	    v->pods_hash != s->pods_hash)
 		tickler_collect(&s->tickler);
+	s->pods_hash = v->pods_hash;
 	int r = reconciler_apply(table, rules, now);
 
 	tickler_update(&s->tickler, v->peer_paused, v->n_peers);

@@ -26,6 +26,13 @@ static void put_strings(struct buf *out, const struct strs *list)
 		field_put_string(out, list->items[i]);
 }
 
+static void put_ips(struct buf *out, const struct ip *ips, size_t n)
+{
+	field_put_u32(out, n);
+	for (size_t i = 0; i < n; i++)
+		field_put_ip(out, &ips[i]);
+}
+
 static void put_ports(struct buf *out, const struct service_port *ports, size_t n)
 {
 	field_put_u32(out, n);
@@ -147,9 +154,9 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 	put_strings(out, &v->shut_down);
 	put_strings(out, &v->running);
 	field_put_u8(out, v->on_demand);
-	field_put_u32(out, v->n_moved);
-	for (size_t i = 0; i < v->n_moved; i++)
-		field_put_ip(out, &v->moved[i]);
+	put_ips(out, v->moved, v->n_moved);
+	put_ips(out, v->pods, v->n_pods);
+	field_put_u32(out, v->pods_hash);
 }
 
 /* ---- decoding ---- */
@@ -313,16 +320,14 @@ static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *
 	}
 }
 
-static void take_moved(struct rd *r, struct arena *a, struct dataplane_view *v)
+static const struct ip *take_ips(struct rd *r, struct arena *a, size_t *n)
 {
-	v->on_demand = field_take_u8(r, true);
-	require(r, !v->on_demand || !tunnel_local(v->peers, v->n_peers));
-	v->n_moved = take_count(r, 1);
-	struct ip *moved = arena_calloc(a, v->n_moved, sizeof(*moved));
+	*n = take_count(r, 1);
+	struct ip *ips = arena_calloc(a, *n, sizeof(*ips));
 
-	for (size_t i = 0; i < v->n_moved; i++)
-		moved[i] = field_take_ip(r);
-	v->moved = moved;
+	for (size_t i = 0; i < *n; i++)
+		ips[i] = field_take_ip(r);
+	return ips;
 }
 
 static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
@@ -353,7 +358,11 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 	take_gateways(r, a, v);
 	v->shut_down = take_nodes(r, a);
 	v->running = take_nodes(r, a);
-	take_moved(r, a, v);
+	v->on_demand = field_take_u8(r, true);
+	require(r, !v->on_demand || !tunnel_local(v->peers, v->n_peers));
+	v->moved = take_ips(r, a, &v->n_moved);
+	v->pods = take_ips(r, a, &v->n_pods);
+	v->pods_hash = rd_u32(r);
 }
 
 bool dataplane_request_decode(const void *data, size_t len, struct arena *a,

@@ -69,6 +69,12 @@ struct dataplane_view {
 	const struct ip *moved;
 	size_t n_moved;
 
+	/* The IPs of this node's pods that may serve connections under policy Local. */
+	const struct ip *pods;
+	size_t n_pods;
+	uint32_t pods_hash; /* of such pods on all nodes, for the VIPs whose segments are forwarded
+			     */
+
 	const struct return_gateway *gateways;
 	size_t n_gateways;
 	unsigned node_links[2]; /* the ifindexes of `self4` and `self6`, or 0; only with gateways */

@@ -190,6 +190,19 @@ static void add_unknown_sender(struct nft *n)
 	nft_rule_end_with(n, NFT_RETURN, NULL);
 }
 
+static void add_deny(struct nft *n)
+{
+	nft_rule_begin(n, "deny");
+	mark_match(n, true, MARK_QUERY);
+	flow_load_sender(n);
+	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
+	mark_send_copy(n, MARK_FORWARD, ADDRESS);
+	nft_rule_end(n);
+
+	nft_rule_begin(n, "deny");
+	nft_rule_end_with(n, NF_DROP, NULL);
+}
+
 static void add_marked(struct nft *n)
 {
 	flow_add_returns(n, "marked");
@@ -201,6 +214,16 @@ static void add_marked(struct nft *n)
 	nft_rule_begin(n, "marked");
 	mark_match(n, true, MARK_REPLY);
 	nft_rule_end_with(n, NFT_GOTO, "reply");
+
+	/* A conntrack entry outlasts its pod, and a claim for that pod would leave the client
+	 * hanging. */
+	nft_rule_begin(n, "marked");
+	flow_match_state(n, STATE_ESTABLISHED);
+	flow_load_service(n);
+	nft_lookup(n, SET_LOCAL, true, flow_layout(n)->to, 0);
+	nft_ct_reply_source(n, ADDRESS);
+	nft_lookup(n, SET_PODS, false, ADDRESS, 0);
+	nft_rule_end_with(n, NFT_GOTO, "deny");
 
 	nft_rule_begin(n, "marked");
 	flow_match_state(n, STATE_ESTABLISHED | STATE_RELATED);
@@ -216,11 +239,7 @@ static void add_marked(struct nft *n)
 	nft_rule_begin(n, "marked");
 	nft_count(n, flow_counter_names[FLOW_UNKNOWN]);
 	flow_match_state(n, STATE_NEW);
-	mark_match(n, true, MARK_QUERY);
-	flow_load_sender(n);
-	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
-	mark_send_copy(n, MARK_FORWARD, ADDRESS);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "deny");
 
 	nft_rule_begin(n, "marked");
 	nft_rule_end_with(n, NF_DROP, NULL);
@@ -281,11 +300,12 @@ static void add_peers(struct nft *n, const struct flow_peer *peers, size_t n_pee
 
 void flow_add_copies(struct nft *n, const struct dataplane_view *v)
 {
-	static const char *const chains[] = {"reply", "denial", "tracked", "claim"};
+	static const char *const chains[] = {"reply", "denial", "deny", "tracked", "claim"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(chains); i++)
 		nft_add_chain(n, chains[i]);
 	add_marked(n);
+	add_deny(n);
 	add_tracked(n);
 	add_claim(n);
 	add_claim_hook(n, "claim-forward", NF_INET_FORWARD);

@@ -9,6 +9,7 @@
  *	limited		passes a segment beyond the rate limits to kube-proxy
  *	unclaimed	passes a segment that no peer has claimed to kube-proxy
  *	marked		all copies; replies to a query with a denial if the connection is unknown
+ *	deny		sends that denial
  *	tracked		copies of a connection that this node tracks
  *	claim		after routing, replies to such a query with a claim
  *	reply, peer-N	record a peer's claim or denial
@@ -55,6 +56,8 @@ static void add_sets(struct nft *n)
 	uint32_t connection = CONNECTION_TYPE(l->type);
 	const struct nft_set sets[] = {
 		{SET_SERVICES, 0, service, l->service, 0, 0, 0},
+		{SET_LOCAL, 0, service, l->service, 0, 0, 0},
+		{SET_PODS, 0, l->type, l->len, 0, 0, 0},
 		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
 		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
 		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
@@ -333,8 +336,23 @@ static void add_vip(struct ruleset *rules, const struct dataplane_vip *vip)
 		struct set_key key = ip;
 
 		key_add_port(&key, vip->service->ports[i].port);
-		if (vip->service->ports[i].protocol == SVC_TCP)
-			ruleset_add_member(rules, SET_SERVICES, &key);
+		if (vip->service->ports[i].protocol != SVC_TCP)
+			continue;
+		ruleset_add_member(rules, SET_SERVICES, &key);
+		if (service_is_local(vip->service))
+			ruleset_add_member(rules, SET_LOCAL, &key);
+	}
+}
+
+static void add_ips(struct ruleset *rules, const struct nft_family *f, const char *set,
+		    const struct ip *ips, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (ips[i].family != f->ip)
+			continue;
+		struct set_key key = key_of_ip(&ips[i]);
+
+		ruleset_add_member(rules, set, &key);
 	}
 }
 
@@ -344,13 +362,8 @@ static void add_node_states(struct ruleset *rules, const struct nft_family *f,
 {
 	if (v->peer_paused)
 		ruleset_add_member(rules, SET_PAUSED, &(struct set_key){1, {f->nfproto}});
-	for (size_t i = 0; v->on_demand && i < v->n_moved; i++) {
-		if (v->moved[i].family != f->ip)
-			continue;
-		struct set_key key = key_of_ip(&v->moved[i]);
-
-		ruleset_add_member(rules, SET_MOVED, &key);
-	}
+	add_ips(rules, f, SET_MOVED, v->moved, v->on_demand ? v->n_moved : 0);
+	add_ips(rules, f, SET_PODS, v->pods, v->n_pods);
 	for (size_t i = 0; i < v->down_links.n; i++) {
 		struct set_key key = {IFNAMSIZ};
 

@@ -29,6 +29,8 @@
 #define STATE_UNTRACKED   64u
 
 #define SET_SERVICES      "services" /* VIP . port */
+#define SET_LOCAL         "local"    /* those with policy Local */
+#define SET_PODS          "pods"     /* IPs; see struct dataplane_view */
 #define SET_PAUSED        "paused" /* has the table's family while a Down peer may only be paused */
 #define SET_DOWN_LINKS    "down-links"    /* names of this node's interfaces */
 #define SET_MOVED         "moved"         /* VIPs; only for forwarding on demand */

@@ -303,29 +303,37 @@ void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
-static void ct_original(struct nft *n, enum nft_ct_keys key, uint32_t reg)
+static void ct_tuple(struct nft *n, enum ip_conntrack_dir dir, enum nft_ct_keys key, uint32_t reg)
 {
 	struct nftnl_expr *e = expression(n, "ct");
 
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
-	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, IP_CT_DIR_ORIGINAL);
+	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, dir);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
 void nft_ct_original_destination(struct nft *n, uint32_t reg)
 {
-	ct_original(n, n->family == NFPROTO_IPV4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6, reg);
+	ct_tuple(n, IP_CT_DIR_ORIGINAL, n->family == NFPROTO_IPV4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6,
+		 reg);
 }
 
 void nft_ct_original_port(struct nft *n, uint32_t reg)
 {
-	ct_original(n, NFT_CT_PROTO_DST, reg);
+	ct_tuple(n, IP_CT_DIR_ORIGINAL, NFT_CT_PROTO_DST, reg);
 }
 
 void nft_ct_original_source(struct nft *n, uint32_t address, uint32_t port)
 {
-	ct_original(n, n->family == NFPROTO_IPV4 ? NFT_CT_SRC_IP : NFT_CT_SRC_IP6, address);
-	ct_original(n, NFT_CT_PROTO_SRC, port);
+	ct_tuple(n, IP_CT_DIR_ORIGINAL, n->family == NFPROTO_IPV4 ? NFT_CT_SRC_IP : NFT_CT_SRC_IP6,
+		 address);
+	ct_tuple(n, IP_CT_DIR_ORIGINAL, NFT_CT_PROTO_SRC, port);
+}
+
+void nft_ct_reply_source(struct nft *n, uint32_t reg)
+{
+	ct_tuple(n, IP_CT_DIR_REPLY, n->family == NFPROTO_IPV4 ? NFT_CT_SRC_IP : NFT_CT_SRC_IP6,
+		 reg);
 }
 
 void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg)

@@ -112,6 +112,8 @@ void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg);
 /* These two load the destination IP and the destination port before DNAT into register `reg`. */
 void nft_ct_original_destination(struct nft *n, uint32_t reg);
 void nft_ct_original_port(struct nft *n, uint32_t reg);
+/* Loads the destination IP after DNAT into register `reg`. */
+void nft_ct_reply_source(struct nft *n, uint32_t reg);
 /* Loads the source IP and port before SNAT into the registers `address` and `port`. */
 void nft_ct_original_source(struct nft *n, uint32_t address, uint32_t port);
 /* Looks up the route for the packet fields in `flags` (NFTA_FIB_F_*) into register `reg`. */

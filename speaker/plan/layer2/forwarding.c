@@ -28,6 +28,7 @@ struct source {
 struct move {
 	struct ip vip;
 	usec_t at;
+	bool keeps_all; /* One of the VIP's moves had KEEP_ALL. */
 };
 
 static struct offer offer_of(const struct health_node *from, const char *to)
@@ -79,17 +80,33 @@ static void source_add(struct forwarding *f, const char *node, uint8_t distance,
 		*s = (struct source){distance, distance > 1, now, s->lost_at};
 }
 
-void forwarding_add_move(struct forwarding *f, const struct ip *vip, const char *from, usec_t now)
+void forwarding_add_move(struct forwarding *f, const struct ip *vip, const char *from,
+			 enum kept_pods kept, usec_t now)
 {
 	char key[IP_STR_MAX];
 
 	if (!forwarding_is_possible(f, from))
 		return;
-	*(struct move *)table_ensure(&f->moves, ip_format(vip, key), sizeof(struct move)) =
-		(struct move){*vip, now};
+	struct move *m = table_ensure(&f->moves, ip_format(vip, key), sizeof(*m));
+
+	*m = (struct move){.vip = *vip, .at = now, .keeps_all = m->keeps_all || kept == KEEP_ALL};
 	source_add(f, from, 1, now);
 	if (!forwarding_is_ready(f, vip, from))
 		f->ctx->changes |= PLAN_HEALTH;
+}
+
+void forwarding_end_rollout(struct forwarding *f, const struct ip *vip)
+{
+	char key[IP_STR_MAX];
+	const struct move *m =
+		table_count(&f->moves) ? table_find(&f->moves, ip_format(vip, key)) : NULL;
+
+	if (!m || m->keeps_all)
+		return;
+	table_del(&f->moves, key);
+	if (table_count(&f->moves) == 0)
+		table_fini(&f->sources);
+	f->ctx->changes |= PLAN_HEALTH;
 }
 
 /* ---- the update ---- */

@@ -14,6 +14,7 @@
 #ifndef SPEAKER_PLAN_LAYER2_FORWARDING_H
 #define SPEAKER_PLAN_LAYER2_FORWARDING_H
 
+#include "metallb/announce.h"
 #include "speaker/plan/state/context.h"
 
 /* Initialize with zeros and `ctx`. Callers only read the result. */
@@ -35,11 +36,27 @@ void forwarding_fini(struct forwarding *f);
 
 /* Reports whether this node and `node`, which may be NULL, could forward flows to each other. */
 bool forwarding_is_possible(const struct forwarding *f, const char *node);
+
+/*
+ * Reports whether an endpoint's pod may serve its open connections. A terminating pod does so even
+ * after it has closed its listener and failed its readiness probe.
+ */
+static inline bool forwarding_may_serve(const struct endpoint *ep)
+{
+	return announce_endpoint_is_serving(ep) || ep->terminating == TRI_TRUE;
+}
+
+/* The pods whose connections a move is to keep. */
+enum kept_pods { KEEP_ALL, KEEP_TERMINATING };
+
 /*
  * Notes that this node takes the VIP from the node `from`, or is about to. Does nothing unless
  * forwarding is possible.
  */
-void forwarding_add_move(struct forwarding *f, const struct ip *vip, const char *from, usec_t now);
+void forwarding_add_move(struct forwarding *f, const struct ip *vip, const char *from,
+			 enum kept_pods kept, usec_t now);
+/* Notes that the VIP has no terminating pod, which ends a move with KEEP_TERMINATING. */
+void forwarding_end_rollout(struct forwarding *f, const struct ip *vip);
 /* Reports whether the VIP's connections through the node `from` would survive a move now. */
 bool forwarding_is_ready(const struct forwarding *f, const struct ip *vip, const char *from);
 

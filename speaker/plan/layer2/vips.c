@@ -472,30 +472,53 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 	return in;
 }
 
+/* Reports whether the policy is Local, and the node has a terminating pod but no ready one. */
+static bool is_rolling_out(const struct service_vip *v, const char *node)
+{
+	if (!service_is_local(v->in->svc) ||
+	    announce_host_of(v->counts, node)->best == ANNOUNCE_ENDPOINTS_READY)
+		return false;
+	for (size_t i = 0; i < v->in->n_slices; i++)
+		slice_for_each (v->in->slices[i], ep)
+			if (ep.terminating == TRI_TRUE && strcmp(ep.node_name, node) == 0)
+				return true;
+	return false;
+}
+
 /*
  * Returns the node whose connections should survive the move that this node has just made or is
- * about to make, or NULL. That node may only be paused, is less preferred, or has lost its last
- * endpoint to a rollout. `from` is the VIP's state before the election.
+ * about to make, or NULL. That node may only be paused, is less preferred, or is replacing its last
+ * pod. `from` is the VIP's state before the election.
  */
-static const char *flow_source(const struct election_context *c, enum vip_state from)
+static const struct health_node *flow_source(const struct election_context *c, enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
+	const struct health *h = c->v->ctx->health;
 
 	if (vip->state != VIP_OWNER)
-		return vip->preferred_since ? vip->owner : NULL;
+		return vip->preferred_since ? health_find(h, vip->owner) : NULL;
 	const struct health_node *node = from != VIP_OWNER && from != VIP_RELEASING && vip->previous
-						 ? health_find(c->v->ctx->health, vip->previous)
+						 ? health_find(h, vip->previous)
 						 : NULL;
 
-	if (!node)
-		return NULL;
-	bool rolled_out =
-		vip->reason == MOVE_OWNER_INELIGIBLE && service_is_local(c->v->in->svc) &&
-		announce_host_of(c->v->counts, node->name)->best != ANNOUNCE_ENDPOINTS_READY;
+	if (!node || c->now < node_paused_until(node) || vip->reason == MOVE_PREFERRED)
+		return node;
+	return vip->reason == MOVE_OWNER_INELIGIBLE && is_rolling_out(c->v, node->name) ? node
+											: NULL;
+}
 
-	return c->now < node_paused_until(node) || vip->reason == MOVE_PREFERRED || rolled_out
-		       ? node->name
-		       : NULL;
+/* Starts or ends the forwarding of the VIP's flows. `from` is the state before the election. */
+static void flows_update(const struct election_context *c, enum vip_state from)
+{
+	struct forwarding *f = c->v->ctx->forwarding;
+	const struct health_node *source = flow_source(c, from);
+
+	if (source)
+		forwarding_add_move(
+			f, &c->e->vip.ip, source->name,
+			is_rolling_out(c->v, source->name) ? KEEP_TERMINATING : KEEP_ALL, c->now);
+	if (!c->v->counts->has_terminating)
+		forwarding_end_rollout(f, &c->e->vip.ip);
 }
 
 void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip_request *request,
@@ -514,7 +537,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 		      e->vip.state != VIP_PROXY ||
 			      can_proxy(v, health_find(vips->ctx->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
-	forwarding_add_move(vips->ctx->forwarding, &e->vip.ip, flow_source(&c, from), now);
+	flows_update(&c, from);
 	if (e->vip.state != from)
 		transition_report(vips, &c, from);
 	else if (from == VIP_OWNER && is_cause_known(&c))
