@@ -54,18 +54,24 @@ static bool lacks_speaker(const struct peer *p)
 }
 
 /*
- * Maintains node.longest_pause when a peer becomes active or inactive. A speaker gets a new
- * association ID when it restarts. So a peer that goes Down and returns with the same ID was only
- * paused or unreachable.
+ * Maintains node.longest_pause and node.resumed_at when a peer becomes active or inactive. A
+ * speaker gets a new association ID when it restarts. So a peer that goes Down and returns with the
+ * same ID was only paused or unreachable.
  */
 static void pause_track(const struct health *h, struct peer *p, usec_t now)
 {
 	usec_t duration = now - p->paused_at;
 	bool bridged = duration <= PAUSE_GRACE &&
 		       p->node.status.flags & (FLAG_FLOW_FORWARDING | FLAG_FORWARDS_ON_DEMAND);
+	bool resumed = node_is_active(p->node.state) &&
+		       p->paused_association == p->association.id && !h->link_failed;
+	bool was_steady = now >= p->unsteady_until;
 
-	if (node_is_active(p->node.state) && p->paused_association == p->association.id &&
-	    duration <= PAUSE_MAX && !h->link_failed && !bridged) {
+	p->node.resumed_at =
+		resumed && was_steady && duration <= h->cfg.timeout + PAUSE_GRACE ? now : 0;
+	if (resumed)
+		p->unsteady_until = now + PAUSE_SPACING;
+	if (resumed && duration <= PAUSE_MAX && !bridged) {
 		if (duration > p->node.longest_pause || now >= p->pause_expires_at)
 			p->node.longest_pause = duration;
 		p->pause_expires_at = now + PAUSE_TTL;

@@ -88,6 +88,11 @@ struct health_node {
 	 * is cleared PAUSE_TTL after the last pause.
 	 */
 	usec_t longest_pause;
+	/*
+	 * When the node returned from being Down, if that was a pause within PAUSE_GRACE, and the
+	 * first for PAUSE_SPACING. Otherwise 0.
+	 */
+	usec_t resumed_at;
 };
 
 /* Reports whether the node's last speaker gave up its VIPs because the node is shutting down. */

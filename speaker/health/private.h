@@ -100,6 +100,7 @@ struct peer {
 	 */
 	uint64_t paused_association;
 	usec_t paused_at;
+	usec_t unsteady_until;   /* PAUSE_SPACING after the end of the last pause */
 	usec_t pause_expires_at; /* when node.longest_pause is cleared */
 	/* how many more requests the resync sends without progress; 0 if it does not wait */
 	unsigned resync_requests;

@@ -35,6 +35,8 @@
 #define UNMUTE_STEP(timeout) (POLL_INTERVAL(timeout) / 2)
 /* how long a Down node may only be paused: a pause of 5 s, and time for the node to resume */
 #define PAUSE_GRACE (6 * USEC_PER_SEC)
+/* how long a node must have stayed up before a pause to get its VIPs back after it */
+#define PAUSE_SPACING (600 * USEC_PER_SEC)
 /* the longest bypass of a node that has lost its speaker, while that node's kernel replies */
 #define SHUTDOWN_MAX (120 * USEC_PER_SEC)
 

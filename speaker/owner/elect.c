@@ -92,6 +92,7 @@ const char *move_reason_text(enum move_reason reason)
 		[MOVE_RELEASE_TIMEOUT] = "the successor did not confirm the takeover",
 		[MOVE_OWNER_RESTARTING] = "the owner's speaker is restarting",
 		[MOVE_NO_CANDIDATE] = "no node is eligible",
+		[MOVE_RESUMED] = "the earlier owner was only paused",
 	};
 
 	return reason < MOVE_REASON_COUNT ? texts[reason]

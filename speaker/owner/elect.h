@@ -71,8 +71,15 @@ enum move_reason {
 	MOVE_SUPERSEDED = 13,
 	MOVE_RELEASE_TIMEOUT = 14,
 	MOVE_NO_CANDIDATE = 15,
+	MOVE_RESUMED = 16,
 	MOVE_REASON_COUNT
 };
+
+/* Reports whether the successor sets up flow forwarding before it takes over for this reason. */
+static inline bool move_awaits_forwarding(enum move_reason reason)
+{
+	return reason == MOVE_PREFERRED || reason == MOVE_RESUMED;
+}
 
 struct choice {
 	const char *node; /* borrowed from the candidates; NULL if no node can own the VIP */

@@ -37,6 +37,25 @@ static usec_t preemption_time(const struct owner_update *u, const char *node)
 	return u->now < due + START_WAIT ? due : USEC_NEVER;
 }
 
+/*
+ * Reports whether this node returns the VIP to the owner from which it took over during a pause.
+ * Only that node has the conntrack entries of the UDP flows. The node must first withdraw its old
+ * claim, so that it takes the VIP in an ordinary handover.
+ */
+static bool returns_to_previous(const struct owner_update *u)
+{
+	const struct vip *v = u->v;
+	usec_t resumed_at = u->in->previous_resumed_at;
+
+	if (v->state != VIP_OWNER || v->reason != MOVE_OWNER_DOWN || v->n_claims > 0 ||
+	    resumed_at <= v->since || u->now >= resumed_at + START_WAIT)
+		return false;
+	struct fitness f = fitness_of(u, v->previous);
+
+	return f.presence == PRESENCE_ACTIVE && !f.impairment &&
+	       elect(&u->in->election, v->previous).reason == MOVE_NONE;
+}
+
 /* Returns the best-ranked candidate whose speaker is alive, or NULL. */
 static const char *first_running(const struct owner_update *u)
 {
@@ -75,17 +94,20 @@ struct choice vip_choose(const struct owner_update *u, usec_t *changes_at)
 		return (struct choice){fresh.node, MOVE_REQUESTED};
 	if (kept.reason != MOVE_NONE)
 		return kept;
+	if (returns_to_previous(u))
+		return (struct choice){v->previous, MOVE_RESUMED};
 	/*
-	 * Once a release for preemption has begun, the successor may already own the VIP. Complete
-	 * the release even if the time for preemption has passed, unless the successor itself could
-	 * no longer keep the VIP.
+	 * Once a release for a return or for preemption has begun, the successor may already own
+	 * the VIP. Complete the release even if its time has passed, unless the successor itself
+	 * could no longer keep the VIP.
 	 */
-	if (v->state == VIP_RELEASING && v->reason == MOVE_PREEMPTION) {
+	if (v->state == VIP_RELEASING &&
+	    (v->reason == MOVE_RESUMED || v->reason == MOVE_PREEMPTION)) {
 		struct choice successor = elect(e, v->elected);
 
 		if (successor.reason == MOVE_NONE &&
 		    fitness_of(u, successor.node).presence == PRESENCE_ACTIVE)
-			return (struct choice){successor.node, MOVE_PREEMPTION};
+			return (struct choice){successor.node, v->reason};
 	}
 	usec_t preemption_at = preemption_time(u, fresh.node);
 
@@ -122,6 +144,7 @@ static usec_t move_time(const struct owner_update *u)
 	switch (u->choice.reason) {
 	case MOVE_OWNER_DOWN:
 	case MOVE_NO_HEARTBEATS:
+	case MOVE_RESUMED:
 		return 0;
 	case MOVE_OWNER_IMPAIRED:
 		if (v->moves < MOVES_FREE || fitness_of(u, v->owner).impairment == IMPAIRED_DOWN)

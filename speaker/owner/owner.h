@@ -116,8 +116,10 @@ struct vip_input {
 	usec_t ready_since;     /* when this speaker became ready */
 	/* A VIP without a known owner waits until then for the service proxies' rules. */
 	usec_t first_announcement;
-	/* how long this node waits before it takes the VIP from an owner with a lower score */
+	/* how long this node waits before it takes the VIP; see move_awaits_forwarding() */
 	usec_t preferred_wait;
+	/* health_node.resumed_at of vip.previous, or 0 if a move back would reset connections */
+	usec_t previous_resumed_at;
 };
 
 /*

@@ -423,6 +423,20 @@ static bool new_vips_yield(const struct service_vip *v)
 	return !pod_template_is_metallbs(v->ctx->opt->passwords_secret);
 }
 
+static usec_t previous_resumed_at(const struct plan_context *ctx, const char *previous)
+{
+	const struct health_node *node = previous ? health_find(ctx->health, previous) : NULL;
+
+	if (!node)
+		return 0;
+	bool always_forwards =
+		node->status.flags & health_self(ctx->health)->status.flags & FLAG_FLOW_FORWARDING;
+
+	return always_forwards || forwarding_is_possible(ctx->forwarding, previous)
+		       ? node->resumed_at
+		       : 0;
+}
+
 static struct vip_input input_of(struct election_context *c, const struct vip_request *request)
 {
 	const struct plan_context *ctx = c->v->ctx;
@@ -446,6 +460,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.receives_alone = responder_receives_alone(ctx->responder),
 		.ready_since = ctx->ready_since,
 		.first_announcement = request->first_announcement,
+		.previous_resumed_at = previous_resumed_at(ctx, c->e->vip.previous),
 	};
 
 	if (forwarding_is_possible(ctx->forwarding, c->e->vip.owner) &&
@@ -487,8 +502,8 @@ static bool is_rolling_out(const struct service_vip *v, const char *node)
 
 /*
  * Returns the node whose connections should survive the move that this node has just made or is
- * about to make, or NULL. That node may only be paused, is less preferred, or is replacing its last
- * pod. `from` is the VIP's state before the election.
+ * about to make, or NULL. That node may only be paused, has stood in for this one, is less
+ * preferred, or is replacing its last pod. `from` is the VIP's state before the election.
  */
 static const struct health_node *flow_source(const struct election_context *c, enum vip_state from)
 {
@@ -501,7 +516,7 @@ static const struct health_node *flow_source(const struct election_context *c, e
 						 ? health_find(h, vip->previous)
 						 : NULL;
 
-	if (!node || c->now < node_paused_until(node) || vip->reason == MOVE_PREFERRED)
+	if (!node || c->now < node_paused_until(node) || move_awaits_forwarding(vip->reason))
 		return node;
 	return vip->reason == MOVE_OWNER_INELIGIBLE && is_rolling_out(c->v, node->name) ? node
 											: NULL;
