@@ -138,8 +138,8 @@ spec:
                   keepConnections:
                     description: >-
                       If unset, open TCP connections to a layer 2 VIP survive a pause of its node and a rollout, where
-                      the nodes support that. If true, they survive every move between running nodes, which requires
-                      enabled to be true. If false, every move resets them.
+                      the nodes support that. If true, they survive every move between running nodes, and an unset
+                      enabled counts as true. The field has no effect if enabled is false. If false, every move resets them.
                     type: boolean
               loadBalancerClass:
                 description: >-

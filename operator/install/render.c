@@ -158,6 +158,17 @@ static void add_settings(struct json_object *args, const struct metallb *m)
 	}
 }
 
+static bool has_data_plane(const struct metallb *m)
+{
+	return m->data_plane || !m->has_data_plane;
+}
+
+/* keepConnections: true implies an unset dataPlane.enabled. */
+static bool has_full_data_plane(const struct metallb *m)
+{
+	return m->has_data_plane ? m->data_plane : m->keep_connections;
+}
+
 static void add_resource_args(struct json_object *args, const struct metallb *m,
 			      const struct render_env *env)
 {
@@ -170,11 +181,11 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 		if (m->secret_passthrough)
 			add_arg(args, "frrk8s-secret-passthrough", "true");
 	}
-	if (m->data_plane)
+	if (has_full_data_plane(m))
 		add_arg(args, "data-plane", "true");
-	if (!m->has_data_plane)
+	else if (has_data_plane(m))
 		add_arg(args, "default-bypass", "true");
-	if (m->has_keep_connections)
+	if (m->has_keep_connections && has_data_plane(m))
 		add_arg(args, "keep-connections", m->keep_connections ? "true" : "false");
 	add_settings(args, m);
 	add_arg(args, "tls-min-version", env->tls_min_version);
@@ -330,10 +341,10 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_VERSION, env->version);
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_IMAGE, env->image);
 	restart_for_interfaces(m, template);
-	if (m->data_plane || !m->has_data_plane)
+	if (has_data_plane(m))
 		add_capability(container_spec, "NET_ADMIN");
 	/* This tells a terminating speaker that the next pod will adopt its data plane rules. */
-	if (m->data_plane)
+	if (has_full_data_plane(m))
 		json_set(render_at(o, "metadata.annotations"), "{%s:%s}", ANNOTATION_DATA_PLANE,
 			 "true");
 	if (strtol(m->settings[SETTING_BGP_PORT], NULL, 10) == PORT_BGP)

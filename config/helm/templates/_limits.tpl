@@ -59,7 +59,7 @@ the paths of its other ports of that protocol, by number, and the port is added.
 {{- define "metallb.checkPorts" -}}
 {{- $s := .Values.speaker }}
 {{- $tcp := dict }}{{ $udp := dict }}{{ $off := list "0" }}
-{{- if .Values.dataPlane.keepConnections }}{{ $_ := set $udp "7948" "the port of dataPlane.keepConnections" }}{{ end }}
+{{- if and .Values.dataPlane.keepConnections (ne (toString .Values.dataPlane.enabled) "false") }}{{ $_ := set $udp "7948" "the port of dataPlane.keepConnections" }}{{ end }}
 {{- range $used := list $tcp $udp }}
 {{- include "metallb.checkPort" (dict "path" "speaker.memberlist.mlBindPort" "value" $s.memberlist.mlBindPort "also" list
   "used" (ternary dict $used (not $s.memberlist.enabled))) }}

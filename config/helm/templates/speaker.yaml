@@ -7,7 +7,8 @@
 {{- /* Speakers read the excluded interfaces only at startup, so a change must replace the pods. */}}
 {{- $pod := dict "root" . "component" "speaker" "values" $s "annotations" (dict "metallb.io/exclude-interfaces" (sha256sum $excluded)) }}
 {{- $settings := include "metallb.settings" . | fromYaml }}
-{{- $defaultBypass := kindIs "invalid" .Values.dataPlane.enabled }}
+{{- $anyDataPlane := or .Values.dataPlane.enabled (kindIs "invalid" .Values.dataPlane.enabled) }}
+{{- $fullDataPlane := and $anyDataPlane (or .Values.dataPlane.enabled .Values.dataPlane.keepConnections) }}
 {{- $metricsPort := int .Values.prometheus.metricsPort }}
 {{- $gossipPort := int $s.memberlist.mlBindPort }}
 apiVersion: v1
@@ -28,7 +29,7 @@ metadata:
   labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
   annotations:
     metallb.io/version: {{ quote .Chart.AppVersion }}
-    {{- if .Values.dataPlane.enabled }}
+    {{- if $fullDataPlane }}
     # A terminating speaker leaves its nftables rules to the next pod.
     metallb.io/data-plane: "true"
     {{- end }}
@@ -69,12 +70,12 @@ spec:
             {{- with int (include "metallb.string" $s.gratuitousARPInterval) }}
             - --gratuitous-arp-interval={{ . }}
             {{- end }}
-            {{- if .Values.dataPlane.enabled }}
+            {{- if $fullDataPlane }}
             - --data-plane=true
-            {{- else if $defaultBypass }}
+            {{- else if $anyDataPlane }}
             - --default-bypass=true
             {{- end }}
-            {{- if kindIs "bool" .Values.dataPlane.keepConnections }}
+            {{- if and $anyDataPlane (kindIs "bool" .Values.dataPlane.keepConnections) }}
             - --keep-connections={{ .Values.dataPlane.keepConnections }}
             {{- end }}
             {{- if .Values.markPodsNotReady }}
@@ -159,7 +160,7 @@ spec:
               drop: [ALL]
               add:
                 - NET_RAW
-                {{- if or .Values.dataPlane.enabled $defaultBypass }}
+                {{- if $anyDataPlane }}
                 - NET_ADMIN
                 {{- end }}
                 {{- if eq (int $s.settings.bgpListenPort) 179 }}

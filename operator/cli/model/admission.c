@@ -150,13 +150,9 @@ enum admission_result admission_result(const struct facts *f)
 
 void admission_suggest_patch(const struct facts *f, struct fix *fix)
 {
-	bool keeps = json_flag(json_at(find_resource(f), "spec", "dataPlane"), "keepConnections");
-
-	fix_suggest(
-		fix, f->kubectl_flags, "kubectl -n %s patch metallb metallb --type merge -p '%s'",
-		f->ns,
-		keeps ? "{\"spec\":{\"dataPlane\":{\"enabled\":false,\"keepConnections\":false}}}"
-		      : "{\"spec\":{\"dataPlane\":{\"enabled\":false}}}");
+	fix_suggest(fix, f->kubectl_flags,
+		    "kubectl -n %s patch metallb metallb --type merge -p '%s'", f->ns,
+		    "{\"spec\":{\"dataPlane\":{\"enabled\":false}}}");
 }
 
 void admission_suggest(const struct facts *f, struct fix *fix)

@@ -64,7 +64,7 @@ static const char *unavailable_reason(const struct features *f, enum feature_id 
 				  : id == FEATURE_BYPASS && f->mode == DATAPLANE_DEFAULT;
 
 	if (!by_default && forwards_flows && f->flows != FLOWS_ALWAYS)
-		return "spec.dataPlane.keepConnections of the MetalLB resource is not set";
+		return "spec.dataPlane.keepConnections of the MetalLB resource is not true";
 	if (!by_default && f->mode != DATAPLANE_FULL)
 		return "spec.dataPlane.enabled of the MetalLB resource is not true";
 	if (f->unavailable || (by_default && f->bypassed))
