@@ -126,6 +126,7 @@ struct config_peer {
 	bool password_from_secret;
 	const char *bfd_profile, *vrf; /* "" when unset */
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
+	bool brief_restart; /* Neither enableGracefulRestart nor bfdProfile is set. */
 	/* The sources of per-node values, which are 0 or IP_NONE until config_peer_resolve(). */
 	struct config_node_key from[PEER_VALUE_COUNT];
 	bool resolved; /* config_build() has filled in the values of config_options.node. */

@@ -112,9 +112,9 @@ static bool peer_eq(const struct config_peer *a, const struct config_peer *b)
 	       str_eq(a->secret_namespace, b->secret_namespace) &&
 	       a->password_from_secret == b->password_from_secret &&
 	       str_eq(a->bfd_profile, b->bfd_profile) && str_eq(a->vrf, b->vrf) &&
-	       a->graceful_restart == b->graceful_restart && a->ebgp_multihop == b->ebgp_multihop &&
-	       a->disable_mp == b->disable_mp && a->dual_stack == b->dual_stack &&
-	       peer_sources_eq(a, b);
+	       a->graceful_restart == b->graceful_restart && a->brief_restart == b->brief_restart &&
+	       a->ebgp_multihop == b->ebgp_multihop && a->disable_mp == b->disable_mp &&
+	       a->dual_stack == b->dual_stack && peer_sources_eq(a, b);
 }
 
 static bool bfd_eq(const struct config_bfd *a, const struct config_bfd *b)

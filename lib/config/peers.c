@@ -209,6 +209,9 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 		.vrf = copy_str(b->arena, p->vrf),
 		.password = copy_password(b, p, "spec.password", p->password),
 		.graceful_restart = p->graceful_restart,
+		/* Routers disagree about graceful restart with BFD, so that is the user's choice.
+		 */
+		.brief_restart = !p->has_graceful_restart && !*p->bfd_profile,
 		.ebgp_multihop = p->ebgp_multihop,
 		.disable_mp = p->disable_mp,
 		.dual_stack = p->dual_stack,

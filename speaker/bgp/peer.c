@@ -143,7 +143,7 @@ static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 	p->up = NULL;
 	p->last_transition = now;
 	p->families = 0;
-	p->gr = false;
+	p->gr = p->got_update = false;
 	p->refresh = 0;
 	bgp_rib_stop(&p->rib);
 	snprintf(p->down_reason, sizeof(p->down_reason), "%s", detail);

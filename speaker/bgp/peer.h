@@ -77,8 +77,9 @@ struct bgp_peer {
 	bool is_fallback;    /* `alternate` has just failed, and its error is the one to report. */
 	bool enabled;
 	struct bgp_conn conn[BGP_CONNS];
-	struct bgp_conn *up;    /* the established connection, or NULL */
-	bool was_up;            /* established at least once since the process started */
+	struct bgp_conn *up; /* the established connection, or NULL */
+	bool got_update;     /* The router has sent an UPDATE on `up`, so it has the session too. */
+	bool was_up;         /* established at least once since the process started */
 	usec_t last_transition; /* when `up` last changed, or the peer was created */
 	enum bgp_bfd_state bfd; /* for the status; set by the owner of the BFD sessions */
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Decides what this node announces. No I/O.
 add_library(plan_core STATIC canary.c changes.c lifecycle.c plan.c provisional.c service_reports.c
-  services.c subscriptions.c termination.c ../status/session_status.c bgp/bfd_peers.c
+  services.c subscriptions.c successor.c termination.c ../status/session_status.c bgp/bfd_peers.c
   bgp/local_peer.c bgp/restart_note.c bgp/sessions.c bgp/weights.c delivery/delivery.c
   delivery/return_paths.c delivery/serving.c layer2/forwarding.c layer2/vip_conflicts.c
   layer2/vips.c membership/link_filter.c membership/members.c membership/node_health.c

@@ -205,6 +205,12 @@ static bool can_restart_gracefully(const struct plan *p)
 	return !p->withdraw && p->ctx.opt->graceful_restart_time > 0 && !p->ctx.hash_election;
 }
 
+static enum succession succession_of(const struct plan *p)
+{
+	return p->termination.pod_deleted ? successor_expected(&p->successor, &p->ctx)
+					  : SUCCESSION_NONE;
+}
+
 /*
  * Notifies peers that this speaker is terminating. If a graceful restart is possible, first waits
  * to learn whether the pod is being replaced or the node is shutting down.
@@ -238,6 +244,9 @@ void lifecycle_tick_stop(struct plan *p)
 		node_health_publish(&p->nodes, p->now);
 	if (cause == TERMINATION_SHUTDOWN)
 		sessions_set_mode(p->ctx.sessions, SESSIONS_SHUTDOWN, p->now);
+	/* Not yet in plan_shutdown(), because the restart note lists the established sessions. */
+	if (p->now > p->termination.begun_at && succession_of(p) == SUCCESSION_DUE)
+		sessions_extend_restart(p->ctx.sessions, p->now);
 }
 
 void plan_shutdown(struct plan *p, usec_t now)
@@ -245,6 +254,7 @@ void plan_shutdown(struct plan *p, usec_t now)
 	p->now = now;
 	enter(p, LIFECYCLE_TERMINATING);
 	termination_begin(&p->termination, &p->ctx, now);
+	p->due = 0;
 	lifecycle_tick_stop(p);
 }
 
@@ -264,7 +274,10 @@ void plan_recv_readyz(struct plan *p, const struct kube_result *result, usec_t n
 
 usec_t plan_exit_deadline(const struct plan *p)
 {
-	return termination_exit_deadline(&p->termination, sessions_is_draining(p->ctx.sessions));
+	usec_t deadline =
+		termination_exit_deadline(&p->termination, sessions_is_draining(p->ctx.sessions));
+
+	return MAX(deadline, sessions_extending_until(p->ctx.sessions));
 }
 
 bool plan_can_exit(const struct plan *p)
@@ -275,6 +288,8 @@ bool plan_can_exit(const struct plan *p)
 			     (vip = vips_next(p->ctx.vips, &pos));)
 		if (vip->state == VIP_OWNER || vip->state == VIP_RELEASING)
 			return false;
+	if (succession_of(p) != SUCCESSION_NONE && !sessions_outlast_rollout(p->ctx.sessions))
+		return false;
 	return p->termination.cause != TERMINATION_UNKNOWN && members_has_left(p->ctx.members) &&
 	       !sessions_is_draining(p->ctx.sessions);
 }

@@ -10,6 +10,7 @@
 #include "speaker/plan/membership/node_health.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/reports/balance.h"
+#include "speaker/plan/successor.h"
 #include "speaker/plan/termination.h"
 
 struct plan {
@@ -52,6 +53,7 @@ struct plan {
 	usec_t pods_forbidden_since;
 	bool reports_pods_forbidden;
 	struct termination termination;
+	struct successor successor;
 	uint64_t updates;
 };
 

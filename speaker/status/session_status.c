@@ -136,7 +136,7 @@ static const char *reason_find(const struct bgp_peer *peer)
 		return BGP_REASON_DUPLICATE_PEER;
 	if (bgp_peer_has_daemon(peer))
 		return BGP_REASON_FOREIGN_SESSION;
-	if (peer->up && peer->cfg.graceful_restart && !peer->gr)
+	if (peer->up && peer->cfg.graceful_restart && !peer->cfg.brief_restart && !peer->gr)
 		return BGP_REASON_NO_GRACEFUL_RESTART;
 	if (peer->bfd_failed)
 		return BGP_REASON_BFD_DOWN;

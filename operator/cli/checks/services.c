@@ -306,17 +306,21 @@ void check_services(struct checker *ck)
 
 /*
  * Without graceful restart, connections may be dropped whenever an upgrade restarts the speakers.
+ * The built-in BGP offers it by default, except with BFD.
  */
 static void report_graceful_restart(struct checker *ck)
 {
 	json_for_each (ck->f->results[FACT_PEERS].value, peer) {
 		const char *name = kube_meta_str(peer, "name");
+		json_object *spec = kube_json_get(peer, "spec");
+		bool by_default = !kube_json_get(spec, "enableGracefulRestart") &&
+				  !*kube_json_str(spec, "bfdProfile");
 
-		if (!json_flag(kube_json_get(peer, "spec"), "enableGracefulRestart"))
+		if (!by_default && !json_flag(spec, "enableGracefulRestart"))
 			check_report_on(
 				ck, ABOUT(.peer = name, .label = name), NOTE,
-				"recreate the BGPPeer with enableGracefulRestart: true, and add a "
-				"bfdProfile so that node failures are still detected quickly",
+				"recreate the BGPPeer with enableGracefulRestart: true if it has a "
+				"bfdProfile, and otherwise without that field",
 				"BGPPeer {}: open connections may be dropped when a speaker "
 				"restarts");
 	}
@@ -450,8 +454,8 @@ void check_sessions(struct checker *ck)
 		}
 	}
 	/*
-	 * report_graceful_restart() recommends enableGracefulRestart and bfdProfile. With native
-	 * BGP, MetalLB's webhook rejects both, so omit the note while only MetalLB's workloads
+	 * report_graceful_restart() recommends enableGracefulRestart. With native
+	 * BGP, MetalLB's webhook rejects that, so omit the note while only MetalLB's workloads
 	 * exist.
 	 */
 	if (!facts_have_only_metallb(ck->f))

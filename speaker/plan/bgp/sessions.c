@@ -13,6 +13,10 @@
 
 /* The longest BGP drain during a node shutdown, when the speaker has little time left. */
 #define SHUTDOWN_WAIT (500 * USEC_PER_MSEC)
+/* How long routers retain the routes of a speaker that a rollout replaces. */
+#define RESTART_ROLLOUT_S 60
+/* The brief restart time to reconnect, and a second for the router's End-of-RIB marker. */
+#define EXTEND_WAIT ((BGP_RESTART_BRIEF_S + 1) * USEC_PER_SEC)
 
 /* The second byte of a RECORD_BGP: the address families that none of the sessions can carry. */
 enum { UNSENT_V4 = 1, UNSENT_V6 = 2 };
@@ -35,6 +39,8 @@ struct sessions {
 	bool frrk8s_deleted, frrk8s_clean;
 	char *frrk8s_problem;     /* why the FRRConfiguration is not written, or NULL */
 	struct table established; /* names of the peers with an established session */
+	struct table extended;    /* names of the peers that get RESTART_ROLLOUT_S */
+	usec_t extending_until;
 	struct weights *weights;
 	struct arena *previous_arena;
 	struct restart_note previous;
@@ -310,6 +316,8 @@ static void peers_apply(struct sessions *s, usec_t now)
 	for (size_t i = 0; i < s->n_peers; i++) {
 		s->peers[i] = &s->local[i].peer;
 		bgp_peer_config_build(s->peers[i], s->ctx->opt->backend, &desired[i]);
+		if (desired[i].brief_restart && table_find(&s->extended, desired[i].name))
+			desired[i].restart_s = RESTART_ROLLOUT_S;
 		desired[i].unresolved = s->local[i].error.msg;
 		desired[i].expect_daemon = !s->configured && had_daemon(s, &desired[i]);
 	}
@@ -445,6 +453,46 @@ bool sessions_is_draining(const struct sessions *s)
 	if (s->router)
 		return s->mode != SESSIONS_ANNOUNCE && !bgp_router_is_drained(s->router);
 	return s->mode == SESSIONS_CLOSE && !s->frrk8s_deleted;
+}
+
+/* ---- the restart time for a rollout ---- */
+
+static bool retains_briefly(const struct sessions *s, const struct bgp_peer *p)
+{
+	return s->mode == SESSIONS_ANNOUNCE && p->gr && p->cfg.restart_s == BGP_RESTART_BRIEF_S;
+}
+
+void sessions_extend_restart(struct sessions *s, usec_t now)
+{
+	if (!s->router || s->extending_until)
+		return;
+	for (size_t i = 0; i < s->router->n_peers; i++)
+		if (retains_briefly(s, s->router->peers[i]))
+			table_set(&s->extended, s->router->peers[i]->cfg.name, s);
+	if (table_count(&s->extended) == 0)
+		return;
+	s->extending_until = now + EXTEND_WAIT;
+	peers_apply(s, now);
+}
+
+bool sessions_outlast_rollout(const struct sessions *s)
+{
+	for (size_t i = 0; s->router && i < s->router->n_peers; i++) {
+		const struct bgp_peer *p = s->router->peers[i];
+		/* A router may discard the messages that it has not processed when the session
+		 * closes. */
+		bool is_complete =
+			p->got_update && bgp_rib_is_synced(&p->rib) && p->up->tx.len == 0;
+
+		if (table_find(&s->extended, p->cfg.name) ? !is_complete : retains_briefly(s, p))
+			return false;
+	}
+	return true;
+}
+
+usec_t sessions_extending_until(const struct sessions *s)
+{
+	return s->extending_until;
 }
 
 /* ---- routes ---- */
@@ -645,6 +693,7 @@ struct sessions *sessions_free(struct sessions *s)
 	if (!s)
 		return NULL;
 	table_fini(&s->established);
+	table_fini(&s->extended);
 	weights_free(s->weights);
 	arena_free(s->previous_arena);
 	free(s->local);

@@ -55,6 +55,16 @@ void sessions_tick(struct sessions *s, usec_t now);
  */
 void sessions_event(struct sessions *s, const struct bgp_event *ev);
 
+/*
+ * Asks the routers to retain the routes until this speaker's successor is up. That takes a new
+ * session with each router that has only BGP_RESTART_BRIEF_S.
+ */
+void sessions_extend_restart(struct sessions *s, usec_t now);
+/* Reports whether no router is left that would retain the routes only that briefly. */
+bool sessions_outlast_rollout(const struct sessions *s);
+/* Returns until when those new sessions are worth waiting for, or 0. */
+usec_t sessions_extending_until(const struct sessions *s);
+
 /* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool sessions_is_draining(const struct sessions *s);
 /*
