@@ -14,6 +14,8 @@
 #define SYN_HEADERS_MAX   512  /* bytes of IP and TCP headers, including options */
 #define IPV4_TTL_AT       8    /* offsets in the IP header */
 #define IPV6_HOP_LIMIT_AT 7
+#define PROBE_INTERVAL_S  4
+#define OPTION_RTO_MAX_MS 44 /* TCP_RTO_MAX_MS of Linux 6.15 */
 
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password)
 {
@@ -36,6 +38,22 @@ static int set_ttl(int fd, int family, int ttl)
 				  : socket_set_int(fd, IPPROTO_IP, IP_TTL, ttl);
 }
 
+/*
+ * Makes the kernel send a segment every few seconds, which a router that has rebooted resets.
+ * Unanswered probes end no session before the hold timer, because TCP_USER_TIMEOUT overrides their
+ * limit. While data is unacknowledged, its retransmissions take the place of the probes.
+ */
+static int set_probes(int fd)
+{
+	int r = socket_set_int(fd, IPPROTO_TCP, OPTION_RTO_MAX_MS, PROBE_INTERVAL_S * 1000);
+
+	if (r == 0 || r == -ENOPROTOOPT)
+		r = socket_set_int(fd, IPPROTO_TCP, TCP_KEEPIDLE, PROBE_INTERVAL_S);
+	if (r == 0)
+		r = socket_set_int(fd, IPPROTO_TCP, TCP_KEEPINTVL, PROBE_INTERVAL_S);
+	return r < 0 ? r : socket_set_int(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+}
+
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 {
 	int r = socket_set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
@@ -46,6 +64,8 @@ int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 	 */
 	if (r == 0)
 		r = socket_set_int(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, 2 * cfg->hold_s * 1000);
+	if (r == 0 && cfg->hold_s > 0)
+		r = set_probes(fd);
 	if (r == 0)
 		r = family == AF_INET6 ? socket_set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK)
 				       : socket_set_int(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
