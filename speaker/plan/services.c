@@ -274,9 +274,11 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 		vips_filter_shares(s->ctx->vips, &v, now);
 		if (d->bgp.reasons[i] != ANNOUNCE_YES)
 			continue;
+		bool may_defer = state_of(s, key)->rehash.wait_until ? !advertised : !serving;
+
 		if (delivery_should_withdraw(&v))
 			routes_withdraw(d, i, ANNOUNCE_NODE_UNHEALTHY, a);
-		else if (!serving && delivery_should_defer(&v, advertised))
+		else if (may_defer && delivery_should_defer(&v, advertised))
 			routes_withdraw(d, i, ANNOUNCE_NO_LOCAL_ENDPOINTS, a);
 	}
 	d->l2.ips = ips;
@@ -302,12 +304,15 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		return;
 	}
 	bool serving = serving_update(s->ctx->serving, key, &in, &d, now);
+	bool awaits_forwarding =
+		rehash_prepare(&state_of(s, key)->rehash, s->ctx, key, &in, &d, now);
 
 	if (d.gate == ANNOUNCE_YES) {
 		first_announcement_update(s, key, &d, now);
 		failover_apply(s, key, &in, &d, serving, a, now);
 	}
-	serving_publish(s->ctx->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
+	if (!awaits_forwarding)
+		serving_publish(s->ctx->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
 	apply(s, key, &d);
 	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 	struct unannounced_input report = {s->ctx, key, &in, &d, a};

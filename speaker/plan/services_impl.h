@@ -6,6 +6,7 @@
 #ifndef SPEAKER_PLAN_SERVICES_IMPL_H
 #define SPEAKER_PLAN_SERVICES_IMPL_H
 
+#include "speaker/plan/rehash.h"
 #include "speaker/plan/reports/unannounced.h"
 #include "speaker/plan/services.h"
 #include "speaker/plan/state/decision.h"
@@ -22,6 +23,7 @@ struct service_state {
 	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
 	size_t n_reported[2];
 	struct unannounced unannounced;
+	struct rehash rehash;
 };
 
 struct services {

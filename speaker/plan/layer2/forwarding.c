@@ -69,6 +69,11 @@ bool forwarding_is_ready(const struct forwarding *f, const struct ip *vip, const
 	       table_find(&f->peers, from);
 }
 
+void forwarding_await(struct forwarding *f, const char *key)
+{
+	table_set(&f->awaiting, key, f);
+}
+
 static void source_add(struct forwarding *f, const char *node, uint8_t distance, usec_t now)
 {
 	if (!table_find(&f->sources, node))
@@ -269,6 +274,9 @@ bool forwarding_installed(struct forwarding *f, bool installed)
 		if (vip && vip->preferred_since && forwarding_is_ready(f, &vip->ip, vip->owner))
 			vips_enqueue(f->ctx->vips, &vip->ip);
 	}
+	table_for_each (&f->awaiting, e)
+		kube_queue_add(f->ctx->services, e->key);
+	table_fini(&f->awaiting);
 	return true;
 }
 
@@ -278,4 +286,5 @@ void forwarding_fini(struct forwarding *f)
 	table_fini(&f->peers);
 	table_fini(&f->moves);
 	table_fini(&f->sources);
+	table_fini(&f->awaiting);
 }

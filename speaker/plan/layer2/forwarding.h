@@ -26,7 +26,7 @@ struct forwarding {
 	struct table peers; /* set of node names */
 	usec_t hold_until;  /* Until then, a source that is not a peer may become one. 0: none */
 
-	struct table moves, sources;
+	struct table moves, sources, awaiting;
 	uint64_t vips_hash, accepted;
 	usec_t active_until;
 	bool installed, published;
@@ -59,6 +59,8 @@ void forwarding_add_move(struct forwarding *f, const struct ip *vip, const char 
 void forwarding_end_rollout(struct forwarding *f, const struct ip *vip);
 /* Reports whether the VIP's connections through the node `from` would survive a move now. */
 bool forwarding_is_ready(const struct forwarding *f, const struct ip *vip, const char *from);
+/* Has the next forwarding_installed() enqueue the Service `key`. */
+void forwarding_await(struct forwarding *f, const char *key);
 
 /*
  * Recomputes the result. `accepted` counts the copies from peers whose connection this node tracks.
