@@ -13,12 +13,15 @@
 #define WAIT_MIN (500 * USEC_PER_MSEC)
 #define WAIT_MAX (10 * USEC_PER_SEC)
 /* Repeating the request gets past an error or a stalled connection. */
-#define READ_INTERVAL     (500 * USEC_PER_MSEC)
-#define UNREACHABLE_READS 2 /* The first may fail because its connection was stale. */
-#define STOPPING_READS    2 /* A stopping API server gets READ_INTERVAL to return the pod. */
-#define HANDOVER_TIMEOUT  (1 * USEC_PER_SEC)     /* from the decision */
-#define EXIT_TIMEOUT      (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
-#define DRAIN_TIMEOUT     (25 * USEC_PER_SEC)    /* from the signal */
+#define READ_INTERVAL (500 * USEC_PER_MSEC)
+/*
+ * A sign that the API server is going down counts when it appears again after this time. The first
+ * read may fail because its connection was stale, and a stopping server may still return the pod.
+ */
+#define RECHECK_AFTER    (100 * USEC_PER_MSEC)
+#define HANDOVER_TIMEOUT (1 * USEC_PER_SEC)     /* from the decision */
+#define EXIT_TIMEOUT     (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
+#define DRAIN_TIMEOUT    (25 * USEC_PER_SEC)    /* from the signal */
 
 static usec_t wait_time(const struct pod *pod)
 {
@@ -73,14 +76,23 @@ bool termination_tick(struct termination *t, const struct plan_context *ctx, use
 	return *ctx->opt->pod_name;
 }
 
+/* `count` counts the signs of one kind. */
+static void sign_add(struct termination *t, const struct plan_context *ctx, unsigned *count,
+		     const char *reason, usec_t now)
+{
+	if (++*count > 1)
+		decide(t, ctx, TERMINATION_SHUTDOWN, reason, now);
+	t->read_at = MIN(t->read_at, now + RECHECK_AFTER);
+}
+
 void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 			  const struct kube_result *result, usec_t now)
 {
 	const char *uid = result->ok ? kube_meta_str(result->body, "uid") : "";
 
 	/* A kubelet learns of a deletion from the API server, which stops with its node. */
-	if (is_pending(t) && result->status == 0 && ++t->n_unreachable == UNREACHABLE_READS)
-		decide(t, ctx, TERMINATION_SHUTDOWN, "the API server is unreachable", now);
+	if (is_pending(t) && result->status == 0)
+		sign_add(t, ctx, &t->n_unreachable, "the API server is unreachable", now);
 	if (!is_pending(t) || (!*uid && result->status != 404))
 		return;
 	const struct pod *pod = plan_own_pod(ctx);
@@ -96,9 +108,8 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 void termination_recv_readyz(struct termination *t, const struct plan_context *ctx,
 			     const struct kube_result *result, usec_t now)
 {
-	if (is_pending(t) && readyz_reports_shutdown(result->text) &&
-	    ++t->n_stopping == STOPPING_READS)
-		decide(t, ctx, TERMINATION_SHUTDOWN, "the API server is stopping", now);
+	if (is_pending(t) && readyz_reports_shutdown(result->text))
+		sign_add(t, ctx, &t->n_stopping, "the API server is stopping", now);
 }
 
 usec_t termination_deadline(const struct termination *t)
