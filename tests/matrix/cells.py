@@ -20,11 +20,9 @@ def loses(ours, theirs):
     def exceeds(measure, tolerance=0):
         return min(map(measure, ours)) > max(map(measure, theirs)) + tolerance
 
-    if exceeds(lambda cell: cell.bad):
-        return True
-    if max(cell.bad for cell in ours) < min(cell.bad for cell in theirs):
-        return min(cell.bad + cell.poor for cell in ours) > max(cell.bad + cell.poor for cell in theirs)
-    return exceeds(lambda cell: cell.bad + cell.poor) or exceeds(lambda cell: cell.wait, WAIT_TOLERANCE_S)
+    # A late reset is better than a hang.
+    is_later = exceeds(lambda cell: cell.wait, WAIT_TOLERANCE_S) and max(cell.bad for cell in ours) >= min(cell.bad for cell in theirs)
+    return exceeds(lambda cell: cell.bad) or exceeds(lambda cell: cell.bad + cell.poor) or is_later
 
 
 def describe(client, runs):

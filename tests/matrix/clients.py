@@ -5,6 +5,7 @@ import collections
 import contextlib
 import functools
 import itertools
+import math
 import socket
 import struct
 import time
@@ -153,9 +154,12 @@ class Flows(traffic.Worker):
         return not self._thread.is_alive() or len(self.flows) == FLOWS and all(flow.ended or flow.hung or flow.heard > since for flow in self.flows)
 
     def cell(self, exits):
-        """A flow that has worked until its pod exited has survived, unless it is a connection and then hangs."""
+        """A connection has survived if it has worked until its pod exited, and has then ended. A session needs to last only until SIGTERM,
+        because kube-proxy moves it when the pod stops serving. `exits` maps pods to those two times.
+        """
         def outlived(flow):
-            return flow.heard + flow.interval + 1 > exits.get(flow.path[0], float("inf"))
+            terminated, exited = exits.get(flow.path[0], (math.inf, math.inf))
+            return flow.heard + flow.interval + 1 > (terminated if isinstance(flow, Session) else exited)
 
         hung = [flow for flow in self.flows if flow.hung and not (isinstance(flow, Session) and outlived(flow))]
         ended = [flow for flow in self.flows if flow.ended]

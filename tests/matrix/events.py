@@ -2,6 +2,7 @@
 """The events of the matrix. Each takes a Stage, and returns when the cluster has done all that it will do about the event.
 
 An event hits `stage.node`, which owns both layer 2 VIPs, is a next hop of both BGP VIPs, and runs one of the two pods.
+This module needs only Python's standard library.
 """
 
 import collections
@@ -9,10 +10,9 @@ import contextlib
 import signal
 import time
 
-from tests.e2e.lab import SYSTEM, pod_ready
-
+DRAIN_S = 8
 # The pod serves for 5 s more, closes its listener, and finishes its downloads. Without this, it exits at once.
-HOOK = {"lifecycle": {"preStop": {"sleep": {"seconds": 5}}}, "env": [{"name": "DRAIN_SECONDS", "value": "8"}]}
+HOOK = {"lifecycle": {"preStop": {"sleep": {"seconds": 5}}}, "env": [{"name": "DRAIN_SECONDS", "value": str(DRAIN_S)}]}
 
 Event = collections.namedtuple("Event", "run container", defaults=({},))
 
@@ -20,7 +20,7 @@ Event = collections.namedtuple("Event", "run container", defaults=({},))
 def power_loss(stage):
     """Kubernetes marks the pod not ready after about 50 s, and the router's hold time is 90 s."""
     stage.node.kill()
-    stage.wait(lambda: sum(map(pod_ready, stage.pods())) == 1 and stage.node.plan.ip4 not in stage.next_hops("BGP, Cluster"), 120, "the node's removal")
+    stage.wait(lambda: stage.ready_pods() == 1 and stage.node.plan.ip4 not in stage.next_hops("BGP, Cluster"), 120, "the node's removal")
     time.sleep(12)  # The bypass outlasts the endpoint by 10 s.
 
 
@@ -66,7 +66,7 @@ def hung_pod(stage):
     """The pod fails its readiness probe after about 6 s."""
     (pod,) = stage.cluster.containers(stage.namespace, "first-")
     stage.cluster.signal_container(pod, signal.SIGSTOP)
-    stage.wait(lambda: sum(map(pod_ready, stage.pods())) == 1, 60, "the unready pod")
+    stage.wait(lambda: stage.ready_pods() == 1, 60, "the unready pod")
     time.sleep(5)
 
 
@@ -78,8 +78,8 @@ def speaker_crash(stage):
 
 
 def upgrade(stage):
-    stage.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
-    stage.cluster.kubectl("-n", SYSTEM, "rollout", "status", "--timeout=170s", "daemonset/speaker", timeout=180)
+    stage.cluster.kubectl("-n", "metallb-system", "rollout", "restart", "daemonset/speaker")
+    stage.cluster.kubectl("-n", "metallb-system", "rollout", "status", "--timeout=170s", "daemonset/speaker", timeout=180)
     stage.wait_routes()
     time.sleep(5)
 

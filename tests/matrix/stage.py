@@ -16,7 +16,7 @@ from tests.support.bgp.routers import ASN
 
 from .cells import Key
 from .clients import CLIENTS, PORT
-from .events import EVENTS
+from .events import DRAIN_S, EVENTS
 from .router import POOL, Gateway
 
 # A path is a pod and the node through which a flow reaches that pod.
@@ -42,8 +42,8 @@ class Stage(Site):
         for node in cluster.nodes:
             node.ns.ip("link add cni0 up type bridge", f"route add {node.plan.pod_cidr4} dev cni0")
 
-    def pods(self):
-        return self.cluster.pods(self.namespace, app="web")
+    def ready_pods(self):
+        return self._ready_backends("web")
 
     def deploy(self, name, node):
         """Creates a Deployment with one pod on this node, or rolls it out, and waits until its old pod is deleted."""
@@ -59,7 +59,7 @@ class Stage(Site):
 
     @contextlib.contextmanager
     def recording_exits(self):
-        """Keeps in `exits` when each pod that exits during the block was last seen running."""
+        """Keeps in `exits` when each pod that exits during the block got SIGTERM, and when it exited."""
         seen, done = {}, threading.Event()
 
         def running():
@@ -76,7 +76,7 @@ class Stage(Site):
         finally:
             done.set()
             thread.join()
-        self.exits |= {pod: seen[pod] for pod in seen.keys() - running()}
+        self.exits |= {pod: (seen[pod] - DRAIN_S * ("env" in self._container), seen[pod]) for pod in seen.keys() - running()}
 
     def next_hops(self, name):
         return traffic.next_hops(self.router.ns, self.services[name].vip)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the scenarios for hack/compare, and writes and prints the results."""
+"""Runs the matrix and the scenarios for hack/compare, and writes and prints the results."""
 
 import datetime
 import itertools
-import json
 import os
 import pathlib
 import platform
@@ -15,6 +14,7 @@ import time
 
 from tests.cluster import real
 from tests.cluster.images import PROJECT
+from tests.matrix import cells, stage
 
 from . import report, site
 from .options import parse
@@ -33,19 +33,31 @@ def program_version(name):
     return re.search(r"\d+\.\d+\.\d+", output)[0]
 
 
+def measure_scenario(systems, name, data):
+    for system in systems:
+        values = SCENARIOS[name](system, FULL)
+        print(f"  {system.name}:", ", ".join(f"{key} {report.label(key, value)}" for key, value in values.items()), file=sys.stderr)
+        data["load"]["after"].setdefault(name, {}).setdefault(system.name, []).append(round(os.getloadavg()[0], 1))
+        for key, value in values.items():
+            data["results"].setdefault(key, {}).setdefault(system.name, []).append(round(value, 3))
+
+
+def measure_event(systems, name, data):
+    for system in systems:
+        for column in (cells.DEFAULTS, cells.OFF) if system.name == report.OURS else (cells.METALLB,):
+            report.add_cells(data, column, stage.measure(system, name, data_plane=column != cells.OFF))
+            data["load"]["after"].setdefault(name, {}).setdefault(column, []).append(round(os.getloadavg()[0], 1))
+
+
 def measure(systems, options, data):
-    """Adds the results to `data`, and saves it after each pair of measurements, so that an interruption loses little."""
-    pairs = list(itertools.product(range(options.runs), dict.fromkeys(options.only or SCENARIOS)))
+    """Adds the results to `data`, and saves it after each step, so that an interruption loses little."""
+    steps = list(itertools.product(range(options.runs), options.only))
     start = time.monotonic()
-    for step, (run, scenario) in enumerate(pairs, 1):
-        for system in systems[::-1] if run % 2 else systems:  # alternates, in case the machine's speed drifts
-            print(f"[{step}/{len(pairs)}, {(time.monotonic() - start) / 60:.0f} min] {scenario}, {system.name}:", end=" ", file=sys.stderr, flush=True)
-            values = SCENARIOS[scenario](system, FULL)
-            print(", ".join(f"{key} {report.label(key, value)}" for key, value in values.items()), file=sys.stderr)
-            data["load"]["after"].setdefault(scenario, {}).setdefault(system.name, []).append(round(os.getloadavg()[0], 1))
-            for key, value in values.items():
-                data["results"].setdefault(key, {}).setdefault(system.name, []).append(round(value, 3))
-        options.json.write_text(re.sub(r"\[[^][]*\]", lambda found: json.dumps(json.loads(found[0])), json.dumps(data, indent=2)) + "\n")
+    for step, (run, name) in enumerate(steps, 1):
+        print(f"[{step}/{len(steps)}, {(time.monotonic() - start) / 60:.0f} min] {name}", file=sys.stderr)
+        in_order = systems[::-1] if run % 2 else systems  # alternates, in case the machine's speed drifts
+        (measure_scenario if name in SCENARIOS else measure_event)(in_order, name, data)
+        options.json.write_text(report.to_json(data))
 
 
 def main():
@@ -55,9 +67,10 @@ def main():
     systems = [site.metallb_c(), site.metallb(options.upstream)]
     versions = {system.name: system.version for system in systems} | {"Kubernetes": program_version("kube-apiserver"), "etcd": program_version("etcd")}
     data = {"date": datetime.date.today().isoformat(), "versions": versions, "machine": describe_machine(), "runs": options.runs,
-            "load": {"before": round(os.getloadavg()[0], 1), "after": {}}, "results": {}}
+            "load": {"before": round(os.getloadavg()[0], 1), "after": {}}, "results": {}, "matrix": {}}
     measure(systems, options, data)
-    print(report.readme_table(data), report.full_table(data), report.conditions(data), f"The results are in {options.json}.", sep="\n")
+    tables = [report.matrix_tables(data)] * bool(data["matrix"]) + [report.full_table(data)] * bool(SCENARIOS.keys() & options.only)
+    print(*tables, report.readme_table(data), report.conditions(data), f"The results are in {options.json}.", sep="\n")
 
 
 main()

@@ -1,21 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Formats the JSON file of hack/compare. In that file, results[row][system] lists the value of each run."""
+"""Formats the JSON file of hack/compare. In that file, results[row][system] lists the value of each run, and
+matrix["event/service/client"][column] its Cell.
+"""
 
 import collections
+import json
+import re
 import statistics
 
-Row = collections.namedtuple("Row", "scenario unit in_readme title")
+from tests.matrix import cells
+from tests.matrix.cells import Cell, Key
+
+# `cell` is the key of the matrix from which the row takes its count of failed, slow, hung or reset requests or flows.
+Row = collections.namedtuple("Row", "scenario unit in_readme title cell", defaults=(None,))
 
 ROWS = {
-    "power_failed": Row("power", "", True, "Failed requests after a node loses power, of about 700"),
-    "power_slow": Row("power", "", False, "Successful requests that took over 1 s after that power loss"),
-    "power_total": Row("power", "", False, "All requests after that power loss"),
-    "power_reset": Row("power", "s", False, "Time until the dead owner's open connections are reset"),
-    "power_hung": Row("power", "", False, "Connections that hang for 20 s instead, of 20"),
-    "reboot_failed": Row("reboot", "", True, "Failed requests when a node reboots, of about 400"),
-    "reboot_slow": Row("reboot", "", False, "Successful requests that took over 1 s in that reboot"),
-    "reboot_total": Row("reboot", "", False, "All requests in that reboot"),
-    "pause_broken": Row("pause", "", True, "Broken connections when a node pauses for 2 s, of 20"),
+    "power_loss": Row("matrix", "", True, "Layer 2: failed or slow requests after a node loses power", Key("power-loss", "layer 2, Cluster", "requests")),
+    "reboot": Row("matrix", "", True, "Layer 2: failed or slow requests when a node reboots", Key("reboot", "layer 2, Cluster", "requests")),
+    "rollout": Row("matrix", "", True, "Layer 2: failed or slow requests in a pod rollout", Key("rollout", "layer 2, Local", "requests")),
+    "bgp_rollout": Row("matrix", "", True, "BGP: broken downloads in a pod rollout", Key("rollout", "BGP, Local", "new downloads")),
+    "bgp_upgrade": Row("matrix", "", True, "BGP: broken connections in an upgrade, of 18", Key("upgrade", "BGP, Cluster", "busy connections")),
     "failover": Row("failover", "s", True, "Layer 2 failover after a link failure"),
     "allocation": Row("allocation", "s", True, "Time to assign IPs to 1,000 Services"),
     "allocation_cpu": Row("allocation", "s", False, "CPU time of all controller pods to assign those IPs"),
@@ -26,12 +30,6 @@ ROWS = {
     "crowd_cpu": Row("crowd", "s", False, "Speaker CPU time to start among those Services"),
     "idle_memory": Row("idle", "MiB", True, "Total memory on three idle nodes"),
     "idle_speaker_cpu": Row("idle", "ms", False, "CPU time per second of an idle speaker"),
-    "hook_requests": Row("rollout", "", True, "Failed or slow requests in pod rollouts, of about 600"),
-    "hook_downloads": Row("rollout", "", True, "Broken downloads in pod rollouts, of about 50"),
-    "hook_requests_total": Row("rollout", "", False, "All requests in those rollouts"),
-    "hook_downloads_total": Row("rollout", "", False, "All downloads in those rollouts"),
-    "no_hook_requests": Row("rollout", "", False, "Failed or slow requests in rollouts without a preStop hook"),
-    "no_hook_downloads": Row("rollout", "", False, "Broken downloads in rollouts without a preStop hook"),
     "connections": Row("idle", "", True, "API server connections on three idle nodes"),
     "speaker_connections": Row("idle", "", False, "API server connections of one speaker"),
     "requests": Row("idle", "", True, "API requests per hour on three idle nodes"),
@@ -83,8 +81,38 @@ def full_table(data):
         return label(key, median) + (f" ({low} to {high})" if low != high else "")
 
     rows = [[ROWS[key].title, *(cell(key, name, value) for name, value in zip((OURS, THEIRS), values)), f"`{ROWS[key].scenario}`"]
-            for key, values in medians(data, False)]
+            for key, values in medians(data, False) if not ROWS[key].cell]
     return _table(["Measurement", OURS, THEIRS, "Scenario"], rows)
+
+
+def to_json(data):
+    """Returns the text of the JSON file, in which each object that has only lists takes one line."""
+    return re.sub(r"\{[^{}]*\]\s*\}", lambda found: json.dumps(json.loads(found[0])), json.dumps(data, indent=2)) + "\n"
+
+
+def add_cells(data, column, measured):
+    """Adds one run of an event, which is {Key: Cell}, to the matrix and to the rows that are taken from it."""
+    for key, cell in measured.items():
+        data["matrix"].setdefault("/".join(key), {}).setdefault(column, []).append(cell)
+    system = {cells.DEFAULTS: OURS, cells.METALLB: THEIRS}.get(column)
+    for name, row in ROWS.items():
+        if system and row.cell in measured:
+            data["results"].setdefault(name, {}).setdefault(system, []).append(measured[row.cell].bad + measured[row.cell].poor)
+
+
+def matrix_tables(data):
+    """Returns the cells that our defaults lose, and then a table for each event. A row in which all is ok is omitted."""
+    lost, events = [], {}
+    for text, columns in data["matrix"].items():
+        key, runs = Key(*text.split("/")), [[Cell(*cell) for cell in columns[name]] for name in cells.COLUMNS]
+        row = [key.service, key.client, *(cells.describe(key.client, column) for column in runs)]
+        events.setdefault(key.event, []).extend([row] * (set(row[2:]) != {"ok"}))
+        if any(cells.loses(runs[0], other) for other in runs[1:]):
+            lost.append([f"`{key.event}`", *row])
+    header = ["Service", "Clients", "Defaults", f"`{cells.OFF}`", THEIRS]
+    sections = {"Cells that the defaults lose": lost and _table(["Event", *header], lost) or "There are none.\n"}
+    sections |= {f"Event `{event}`": rows and _table(header, rows) or "All cells are ok.\n" for event, rows in events.items()}
+    return "\n".join(f"## {title}\n\n{text}" for title, text in sections.items())
 
 
 def conditions(data):

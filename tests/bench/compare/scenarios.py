@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The measurements. Each takes a system and a Size, runs on a new cluster, and returns {row of report.ROWS: value}.
+"""The measurements beside the matrix of tests/matrix. Each takes a system and a Size, runs on a new cluster, and returns {row of report.ROWS: value}.
 
 Both systems get the same objects at the same pace. Memory is the RSS in MiB, summed over the processes of a pod.
 """
 
 import collections
-import contextlib
-import itertools
 import socket
 import statistics
 import struct
@@ -15,7 +13,7 @@ import time
 from tests.bench.operator_bench import Watcher
 from tests.bench.scale import in_parallel
 from tests.cluster import traffic
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.lab import SYSTEM
 from tests.support import usage
 
 from .site import AuditedCluster, site
@@ -27,88 +25,6 @@ FULL = Size(services=1000, pace=20, other_services=3000, settle_s=30, idle_s=120
 
 GOSSIP_PORTS = {7946, 7947}
 ETH_P_IP, ETH_P_HEARTBEAT = 0x0800, 0x88B5
-
-
-@contextlib.contextmanager
-def _web_on_each_node(system, size):
-    """Yields the Site, the VIP and its owner, for a layer 2 Service with policy Cluster and a pod on each of three nodes."""
-    with site(system, 3) as lab:
-        lab.install()
-        lab.configure_layer2()
-        lab.backend("web", 3, anti_affinity=True)
-        lab.service("web", externalTrafficPolicy="Cluster")
-        (vip,) = lab.wait_addresses("web")
-        lab.wait_forwarded(vip)
-        time.sleep(size.settle_s / 3)
-        yield lab, vip, lab.wait_single_owner(vip)
-
-
-def _requests(lab, vip):
-    """Ten requests per second with a timeout of 5 s. The client never reuses a source port, which conntrack could still translate to a dead pod."""
-    return traffic.Load(lab.cluster.client(), [(vip, 80)], 10, 5, source_ports=itertools.count(10000))
-
-
-def _connections(lab, vip):
-    """Twenty connections of a second client. Each sends five lines per second, and waits up to 20 s for each echo."""
-    return traffic.Streams(lab.cluster.client("connections"), [(vip, 80)], 20, timeout=20, interval=0.2)
-
-
-def _wait_for_each_pod(lab, load):
-    """Waits until all three pods have responded to requests that are sent from now on."""
-    since = time.monotonic()
-    lab.wait(lambda: len({request.backend for request in load.requests if request.ok and request.at > since}) == 3, 60, "a response from each pod")
-
-
-def power(system, size):
-    """What clients see when the VIP's owner loses power.
-
-    The requests continue after Kubernetes has marked the node's pod not ready, for long enough to include the removal of the bypass.
-    An open connection hangs if the new owner sends its segments to the dead pod. The time until the reset covers only the other connections.
-    """
-    with _web_on_each_node(system, size) as (lab, vip, owner):
-        with _connections(lab, vip) as streams, _requests(lab, vip) as load:
-            _wait_for_each_pod(lab, load)
-            assert not load.failed() and not streams.broken, "traffic failed before the power loss"
-            before, lost = len(load.requests), time.monotonic()  # A request that is still open counts as one after the power loss.
-            owner.kill()
-            lab.cluster.wait_for(lambda: sum(map(pod_ready, lab.cluster.pods(lab.namespace, app="web"))) == 2, 120, "an unready pod", interval=1)
-            time.sleep(size.settle_s * 2 / 3)
-        requests = load.requests[before:]
-        assert max(requests, key=lambda request: request.at).ok, "the Service did not recover"
-        resets = [at - lost for at, reason in streams.broken.values() if not reason.startswith("no reply")]
-        assert resets, "no connection was reset"
-        return {"power_failed": sum(not request.ok for request in requests), "power_total": len(requests),
-                "power_slow": sum(request.ok and request.seconds >= 1 for request in requests),
-                "power_reset": max(resets), "power_hung": len(streams.broken) - len(resets)}
-
-
-def reboot(system, size):
-    """What a client sees when the VIP's owner reboots without a drain. The node is back before Kubernetes would mark it not ready."""
-    with _web_on_each_node(system, size) as (lab, vip, owner):
-        with _requests(lab, vip) as load:
-            _wait_for_each_pod(lab, load)
-            assert not load.failed(), "requests failed before the reboot"
-            before, end = len(load.requests), time.monotonic() + size.settle_s * 4 / 3
-            with owner.shutting_down():
-                time.sleep(size.settle_s / 3)
-            time.sleep(size.settle_s / 3)
-            owner.start()
-            _wait_for_each_pod(lab, load)
-            time.sleep(max(size.settle_s / 6, end - time.monotonic()))
-        requests = load.requests[before:]
-        assert max(requests, key=lambda request: request.at).ok, "the Service did not recover"
-        return {"reboot_failed": sum(not request.ok for request in requests), "reboot_total": len(requests),
-                "reboot_slow": sum(request.ok and request.seconds >= 1 for request in requests)}
-
-
-def pause(system, size):
-    """The connections that break when the VIP's owner pauses for 2 s, like a virtual machine: no process runs and no frame passes."""
-    with _web_on_each_node(system, size) as (lab, vip, owner):
-        with _connections(lab, vip) as streams:
-            with owner.paused():
-                time.sleep(2)
-            time.sleep(size.settle_s / 3)  # The VIP could still move, or move back.
-        return {"pause_broken": len(streams.broken)}
 
 
 def failover(system, size):
@@ -232,50 +148,4 @@ def idle(system, size):
         }
 
 
-def _roll_to(lab, name, node, container):
-    """Creates the Deployment, or rolls its only pod to another node."""
-    pod = {"nodeSelector": {"kubernetes.io/hostname": node},
-           "containers": [{"name": "web", "image": "backend", "readinessProbe": {"httpGet": {"path": "/healthz", "port": 8080}}, **container}]}
-    lab.cluster.apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name, "namespace": lab.namespace},
-                       "spec": {"selector": {"matchLabels": {"app": name}}, "template": {"metadata": {"labels": {"app": name}}, "spec": pod}}})
-    lab.wait(lambda: [pod_ready(pod) and pod["spec"]["nodeName"] for pod in lab.cluster.pods(lab.namespace, app=name)] == [node], 120, "the rollout")
-
-
-def _wait_for_success(lab, load):
-    """Waits until a request that is sent from now on succeeds without losing its SYN."""
-    since = time.monotonic()
-    lab.wait(lambda: any(request.ok and request.seconds < 1 and request.at > since for request in load.requests), 5, "the Service to recover")
-
-
-def rollout(system, size):
-    """Two rollouts of one pod behind a layer 2 Service with policy Local: to another node and back, because the election favors one of them.
-
-    Each second, a client sends ten requests with a timeout of 5 s, and starts one download that lasts 8 s. With the hook, the pod sleeps for 5 s,
-    closes its listener, and finishes its downloads. Without it, the pod exits at once. A request is slow if it takes a second, as one does that loses its SYN.
-    """
-    variants = {"hook": {"lifecycle": {"preStop": {"sleep": {"seconds": 5}}}, "env": [{"name": "DRAIN_SECONDS", "value": "8"}]}, "no_hook": {}}
-    results = {}
-    with site(system, 3) as lab:
-        lab.install()
-        lab.configure_layer2()
-        for variant, container in variants.items():
-            name, client = variant.replace("_", "-"), lab.cluster.client()
-            _roll_to(lab, name, "node2", container)
-            lab.service(name, externalTrafficPolicy="Local")
-            (vip,) = lab.wait_addresses(name)
-            lab.wait(lambda: client.curl(vip, timeout=1), 60, "a response")
-            with traffic.Load(client, [(vip, 80)], 10, 5) as load, traffic.Downloads(client, (vip, 80)) as downloads:
-                for node in "node3", "node2":
-                    time.sleep(size.settle_s / 3)
-                    _roll_to(lab, name, node, container)
-                time.sleep(size.settle_s / 6)
-                _wait_for_success(lab, load)
-            assert max(load.requests, key=lambda request: request.at).ok, "the Service did not recover"
-            results |= {f"{variant}_requests": sum(not request.ok or request.seconds >= 1 for request in load.requests),
-                        f"{variant}_downloads": downloads.broken}
-            if variant == "hook":  # The README's titles round these totals.
-                results |= {"hook_requests_total": len(load.requests), "hook_downloads_total": downloads.started}
-    return results
-
-
-SCENARIOS = {scenario.__name__: scenario for scenario in (power, reboot, pause, failover, allocation, burst, crowd, idle, rollout)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (failover, allocation, burst, crowd, idle)}

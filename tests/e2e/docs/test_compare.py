@@ -11,22 +11,29 @@ import pytest
 from tests.bench.compare import report, site
 from tests.bench.compare.scenarios import SCENARIOS, Size
 from tests.cluster.images import PROJECT
+from tests.matrix import cells
 from tests.support.upstream import Upstream
 
 SMALL = Size(services=20, pace=20, other_services=20, settle_s=3, idle_s=5)
-MAY_BE_ZERO = {key for key, row in report.ROWS.items() if row.scenario in ("rollout", "pause")} | {
-    "power_failed", "power_slow", "power_hung", "reboot_failed", "reboot_slow"}
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_scenario_measures_its_rows(name):
     values = SCENARIOS[name](site.metallb_c(), SMALL)
     assert values.keys() == {key for key, row in report.ROWS.items() if row.scenario == name}
-    assert all(value > 0 for key, value in values.items() if key not in MAY_BE_ZERO), values
-    assert values.get("no_hook_downloads", 1) > 0, "a pod that exits at once must break downloads"
-    assert values.get("power_failed", 0) < 5, "the default bypass must avoid the dead node's pod"
-    assert values.get("reboot_failed", 0) < 5, "the default bypass must avoid the pod of a node that shuts down"
-    assert values.get("pause_broken", 0) == values.get("hook_downloads", 0) == 0, "connections must survive a pause and a rollout"
+    assert all(value > 0 for value in values.values()), values
+
+
+@pytest.mark.parametrize("ours,theirs,loses", [
+    ([(1, 0, 0)], [(0, 18, 0)], True),  # A hang is worse than a reset.
+    ([(0, 18, 7)], [(18, 0, 0)], False),
+    ([(0, 18, 0)], [(9, 0, 0)], True),
+    ([(0, 9, 0), (0, 12, 0)], [(0, 8, 0), (0, 9, 0)], False),  # The ranges touch.
+    ([(0, 9, 6.5)], [(0, 9, 0.6)], True),
+    ([(0, 9, 6.5)], [(0, 9, 5.5)], False),
+])
+def test_comparison_of_cells(ours, theirs, loses):
+    assert cells.loses(*([cells.Cell(18, *run) for run in column] for column in (ours, theirs))) == loses
 
 
 @pytest.fixture(name="directory")
