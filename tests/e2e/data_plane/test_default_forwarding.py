@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""With default settings, connections survive a pause of their VIP's owner and a rollout under policy Local.
-
-The rules of one move outlast its test, so the tests that expect no rules come first.
-"""
+"""Cases of the default flow forwarding that the matrix (tests/e2e/matrix) lacks. The rules of a move outlast it, so each test gets new speakers."""
 
 import contextlib
 import time
@@ -10,6 +7,7 @@ import time
 import pytest
 
 from tests.cluster import cni, traffic
+from tests.cluster.node import Node
 from tests.e2e.bgp.bgp_traffic import set_label
 from tests.e2e.data_plane.dataplane import counters, move, wait_owner
 from tests.e2e.data_plane.defaults import TIMEOUT, create_lab, expose, our_tables, replace_speakers, requests, wait_no_rules
@@ -18,24 +16,42 @@ from tests.e2e.lab import SYSTEM, wait_installed
 COUNT = 20
 
 
-@pytest.fixture(name="lab", scope="module")
-def _lab():
+@pytest.fixture(name="shared_lab", scope="module")
+def _shared_lab():
     with create_lab() as lab:
         yield lab
+
+
+@pytest.fixture(name="lab")
+def _lab(shared_lab, request):
+    if shared_lab.api.list("Service", shared_lab.namespace):
+        shared_lab.cluster.kubectl("-n", shared_lab.namespace, "delete", "services", "--all")
+        replace_speakers(shared_lab, {"dataPlane": None, "speakerConfig": {"annotations": {"test": request.node.name}}})
+    return shared_lab
 
 
 def connections(lab, vips, interval=0.05):
     return traffic.Streams(lab.cluster.client(), [(vip, 80) for vip in vips], COUNT, timeout=30, interval=interval)
 
 
-def pause(lab, vip, seconds):
-    """Pauses the VIP's owner for at least as long as the failover takes. Returns the old and the new owner."""
+def pause(lab, vip, seconds, fault=Node.paused):
+    """Pauses the VIP's owner for at least as long as the failover takes. Returns that node, and the owner 3 s after the pause."""
     old = wait_owner(lab, vip)
-    with old.paused():
+    with fault(old):
         end = time.monotonic() + seconds
         lab.wait(lambda: lab.cluster.client().neighbor(vip) != old.mac, TIMEOUT, "the failover")
         time.sleep(max(0, end - time.monotonic()))
+    time.sleep(3)
     return old, wait_owner(lab, vip)
+
+
+@contextlib.contextmanager
+def without_carrier(node):
+    node.partition()
+    try:
+        yield
+    finally:
+        node.heal()
 
 
 def assert_all_reset(streams):
@@ -88,48 +104,59 @@ def test_other_subnet_gets_a_reset(lab):
     wait_no_rules(lab)
 
 
-@pytest.mark.parametrize("seconds", [1, pytest.param(5, marks=pytest.mark.full)])
-def test_pause(lab, seconds):
-    earlier = lab.api.list("Service", lab.namespace)
+@pytest.mark.full
+def test_longest_pause(lab):
+    """Connections from before and during the pause survive the VIPs' return, in both IP families."""
     vips = expose(lab)
-    for service in earlier:  # Its VIP could move from the paused node to the third, which would then need rules too.
-        lab.api.delete("Service", service["metadata"]["name"], lab.namespace)
-    with connections(lab, vips) as streams, requests(lab, vips) as load:
-        old, new = pause(lab, vips[0], seconds)
-    assert not streams.broken and not load.failed()
-    assert new is not old and counters(new)["forwarded"] > 0
-    if seconds == 1:
-        lab.wait(lambda: [node for node in lab.cluster.nodes if our_tables(node)] == [node for node in lab.cluster.nodes if node in (old, new)],
-                 TIMEOUT, "rules on only the old and the new owner")
+    old = wait_owner(lab, vips[0])
+    with connections(lab, vips) as before, contextlib.ExitStack() as stack:
+        with old.paused():
+            end = time.monotonic() + 5
+            lab.wait(lambda: all(lab.cluster.client().neighbor(vip) != old.mac for vip in vips), TIMEOUT, "the failover")
+            during = stack.enter_context(connections(lab, vips))
+            time.sleep(max(0, end - time.monotonic()))
+        lab.wait(lambda: all(lab.cluster.client().neighbor(vip) == old.mac for vip in vips), TIMEOUT, "the return")
+    assert not before.broken and not during.broken and counters(old)["forwarded"] > 0
+    assert sum(bool(our_tables(node)) for node in lab.cluster.nodes) == 2
 
 
 @pytest.mark.full
 def test_drain_beside_forwarded_flows(lab):
-    """The rules of the earlier pauses do not apply to another VIP."""
+    """The rules of a pause do not apply to another VIP."""
+    pause(lab, expose(lab)[0], 1)
     drain(lab, expose(lab))
 
 
 @pytest.mark.full
-def test_repeated_pauses(lab):
+@pytest.mark.parametrize("fault", [Node.paused, without_carrier])
+def test_flapping_node_gets_its_vips_back_once(lab, fault):
     vips = expose(lab)
     with contextlib.ExitStack() as stack:
-        groups = []
-        for _ in range(3):
+        groups, returned = [], []
+        for _ in range(2):
             groups.append(stack.enter_context(connections(lab, vips)))
-            pause(lab, vips[0], 2)
+            old, new = pause(lab, vips[0], 2, fault)
+            returned.append(old is new)
+        with traffic.ArpProbe(lab.cluster.client(), vips[:1], 0.05) as arp:
+            for _ in range(3):
+                with fault(old):
+                    time.sleep(1.5)
+                time.sleep(2)
+    assert returned == [True, False] and {mac for _, mac in arp.replies[vips[0]]} == {new.mac}
     assert not [group.broken for group in groups if group.broken]
 
 
 @pytest.mark.full
 def test_previous_owners_speaker_is_replaced(lab):
     vips = expose(lab)
+    pause(lab, vips[0], 1)
     with connections(lab, vips) as streams:
-        old, _ = pause(lab, vips[0], 1)
+        old, new = pause(lab, vips[0], 1)
         pod = lab.speaker(old.name)["pod"]
         lab.api.delete("Pod", pod, SYSTEM)
         lab.wait(lambda: (lab.speaker(old.name) or {"pod": pod})["pod"] != pod, TIMEOUT, "the new speaker")
         wait_installed(lab.cluster)
-    assert not streams.broken
+    assert new is not old and not streams.broken
 
 
 @pytest.mark.full
@@ -139,6 +166,7 @@ def test_source_guard_gets_a_reset(lab):
     with contextlib.ExitStack() as stack:
         for node in lab.cluster.nodes:
             stack.enter_context(cni.rules(lab.cluster.lan.ns, f"ingress device {node.port}", f"ip saddr {lab.cluster.client().ip4} drop", "netdev"))
+        pause(lab, vips[0], 1)  # After a first pause, the VIP returns.
         with connections(lab, vips[:1]) as streams:
             pause(lab, vips[0], 1)
     assert_all_reset(streams)
@@ -168,11 +196,11 @@ def test_rollout(lab):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("spec,survives", [({"enabled": True}, True), ({"keepConnections": False}, False)])
+@pytest.mark.parametrize("spec,survives", [({"enabled": True}, True), ({"keepConnections": True}, True), ({"keepConnections": False}, False)])
 def test_settings(lab, spec, survives):
     replace_speakers(lab, {"dataPlane": {"enabled": None, "keepConnections": None, **spec}})
-    assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
     vips = expose(lab)
+    assert {"metallb-flows" in our_tables(node) for node in lab.cluster.nodes} == {spec.get("keepConnections", False)}
     with connections(lab, vips) as streams:
-        pause(lab, vips[0], 2)
-    assert len(streams.broken) == (0 if survives else COUNT)
+        old, new = pause(lab, vips[0], 2)
+    assert (len(streams.broken), new is old) == (0 if survives else COUNT, survives)

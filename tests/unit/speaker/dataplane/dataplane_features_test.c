@@ -347,7 +347,7 @@ static void test_settings(void **state)
 	assert_string_equal(problems(&f, false), "");
 	assert_string_equal(problems(&f, true),
 			    "SpreadConnections: "
-			    "spec.dataPlane.keepConnections of the MetalLB resource is not set");
+			    "spec.dataPlane.keepConnections of the MetalLB resource is not true");
 }
 
 static void test_default_bypass(void **state)

@@ -308,6 +308,7 @@ static void test_claim_records(void **state)
 		[MOVE_SUPERSEDED] = "0d",
 		[MOVE_RELEASE_TIMEOUT] = "0e",
 		[MOVE_NO_CANDIDATE] = "0f",
+		[MOVE_RESUMED] = "10",
 	};
 
 	(void)state;

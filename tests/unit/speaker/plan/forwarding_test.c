@@ -6,6 +6,7 @@
 #include "speaker/plan/layer2/forwarding.h"
 
 #include "speaker/health/link_state.h"
+#include "speaker/plan/delivery/serving.h"
 #include "speaker/plan/layer2/vips.h"
 #include "tests/unit/speaker/plan/plan_lab.h"
 #include "tests/unit/support/golden.h"
@@ -17,7 +18,7 @@ static const struct ip vip = {IP_V4, {192, 0, 2, 1}};
 static struct lab *lab;
 static struct mesh *m;
 static struct forwarding *f;
-static uint64_t accepted;
+static uint64_t accepted, epoch;
 static bool installs; /* The kernel accepts the rules. */
 
 static void pass(usec_t now)
@@ -44,7 +45,7 @@ static void status_set(size_t node, enum node_phase phase, unsigned flags)
 static void claim_set(enum vip_state state, enum move_reason reason)
 {
 	const struct vip claimed = {
-		.state = state, .reason = reason, .elected = "node1", .epoch = 1ull << 62};
+		.state = state, .reason = reason, .elected = "node1", .epoch = epoch};
 	uint8_t value[VIP_CLAIM_MAX];
 
 	health_publish(m->nodes[1].health, RECORD_CLAIM, VIP_TEXT, value,
@@ -71,9 +72,14 @@ static void advertisement_put(const char *spec)
 	put(lab, API_L2ADVERTISEMENT, json);
 }
 
+static const struct vip *own_vip(void)
+{
+	return vips_find(plan_context(lab->plan)->vips, &vip);
+}
+
 static bool owns(void)
 {
-	return vips_find(plan_context(lab->plan)->vips, &vip)->state == VIP_OWNER;
+	return own_vip()->state == VIP_OWNER;
 }
 
 static bool holds(void)
@@ -98,6 +104,7 @@ static int setup(void **)
 	put(lab, API_NODE, "{'metadata':{'name':'node2'}}");
 	m = lab_join_peers(lab, (const char *[]){"node2", "node3"}, 2);
 	accepted = 0;
+	epoch = 1ull << 62;
 	installs = true;
 	plan_set_flag(lab->plan, CAPABLE, true);
 	status_set(1, PHASE_READY, CAPABLE);
@@ -153,13 +160,77 @@ static void test_dead_owner(void **)
 	expect_quiet();
 }
 
-static void pause_owner(void)
+static void pause_for(usec_t time)
 {
 	m->nodes[1].off = true;
-	run_for(5 * S);
+	run_for(time);
 	m->nodes[1].off = false;
+	run_for(200 * MS);
+	assert_true(owns());
 	claim_set(VIP_BACKUP, MOVE_NONE);
-	run_for(500 * MS);
+	run_for(300 * MS);
+}
+
+/* The owner returns without its watches, so the VIP stays here. */
+static void pause_owner(void)
+{
+	health_set_status(m->nodes[1].health, (struct node_status){PHASE_READY, FAULT_API, CAPABLE},
+			  m->now);
+	pause_for(5 * S);
+	assert_true(owns());
+}
+
+static void expect_return(void)
+{
+	assert_int_equal(own_vip()->state, VIP_RELEASING);
+	assert_int_equal(own_vip()->reason, MOVE_RESUMED);
+	assert_string_equal(own_vip()->elected, "node2");
+	epoch = own_vip()->epoch + 1;
+	claim_set(VIP_OWNER, MOVE_NONE);
+	run_for(10 * S);
+	assert_int_equal(own_vip()->state, VIP_BACKUP);
+}
+
+static void test_paused_owner_gets_the_vip_back_once(void **)
+{
+	pause_for(5 * S);
+	expect_return();
+	pause_for(2 * S);
+	run_for(10 * S);
+	assert_true(owns());
+}
+
+static void test_steady_owner_gets_the_vip_back_again(void **)
+{
+	pause_for(2 * S);
+	expect_return();
+	run_for(PAUSE_SPACING);
+	pause_for(2 * S);
+	expect_return();
+}
+
+static void test_no_return_after_an_outage(void **)
+{
+	pause_for(PAUSE_GRACE + S);
+	assert_true(owns());
+}
+
+static void test_no_return_without_forwarding(void **)
+{
+	status_set(1, PHASE_READY, 0);
+	pause_for(2 * S);
+	assert_true(owns());
+}
+
+static void test_no_return_after_a_reboot(void **)
+{
+	m->nodes[1].off = true;
+	run_for(2 * S);
+	m->nodes[1].off = false;
+	mesh_restart(m, 1);
+	status_set(1, PHASE_READY, CAPABLE);
+	run_for(S);
+	assert_int_equal(mesh_view(m, 0, 1)->state, NODE_UP);
 	assert_true(owns());
 }
 
@@ -316,6 +387,12 @@ static void test_successor_waits(void **)
 	expect_wait_for_confirmation();
 }
 
+static void test_resumed_owner_waits(void **)
+{
+	claim_set(VIP_RELEASING, MOVE_RESUMED);
+	expect_wait_for_confirmation();
+}
+
 static void test_wait_is_bounded(void **)
 {
 	installs = false;
@@ -370,6 +447,121 @@ static void test_this_node_is_the_source(void **)
 	expect_quiet();
 }
 
+/* ---- policy Local ---- */
+
+#define POD(node, ready, serving, terminating)                                                     \
+	"{'addresses':['10.1.0.1'],'nodeName':'" node "','conditions':{'ready':" #ready            \
+	",'serving':" #serving ",'terminating':" #terminating "}},"
+#define READY(node)    POD(node, true, true, false)
+#define DRAINING(node) POD(node, false, true, true)
+#define CLOSED(node)   POD(node, false, false, true)
+#define HUNG(node)     POD(node, false, false, false)
+
+static void pods_put(const char *pods)
+{
+	_cleanup_free_ char *json = xasprintf("{'metadata':{'namespace':'d','name':'web-1','labels'"
+					      ":{'kubernetes.io/service-name':"
+					      "'web'}},'addressType':'IPv4','endpoints':[%.*s]}",
+					      (int)strlen(pods) - 1, pods);
+
+	put(lab, API_ENDPOINTSLICE, json);
+}
+
+/* Gives the Service policy Local, and only these advertisements select its pool. */
+static void local_put(const char *pods, bool layer2, bool bgp)
+{
+	if (!layer2)
+		advertisement_put("'ipAddressPools':['other']");
+	if (!bgp)
+		put(lab, API_BGPADVERTISEMENT,
+		    "{'metadata':{'namespace':'" NS
+		    "','name':'bgp'},'spec':{'ipAddressPools':['other']}}");
+	pods_put(pods);
+	put(lab, API_SERVICE,
+	    "{'metadata':{'namespace':'d','name':'web'},'spec':{'type':'LoadBalancer',"
+	    "'externalTrafficPolicy':'Local'},'status':{'loadBalancer':{'ingress':[{'ip':'" VIP_TEXT
+	    "'}]}}}");
+	run_for(5 * S);
+	expect_quiet();
+}
+
+static void test_hung_pod_is_no_rollout(void **)
+{
+	local_put(READY("node1") READY("node2") CLOSED("node3"), true, false);
+	pods_put(READY("node1") HUNG("node2") CLOSED("node3"));
+	await_takeover();
+	run_for(S);
+	expect_quiet();
+}
+
+static void test_rollout_ends_with_its_pod(void **)
+{
+	local_put(READY("node1") READY("node2"), true, false);
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS | FORWARDING_ACTIVE);
+	pods_put(READY("node1") CLOSED("node2"));
+	await_takeover();
+	run_for(10 * S);
+	assert_true(forwarding_is_ready(f, &vip, "node2"));
+	pods_put(READY("node1"));
+	run_for(20 * MS);
+	expect_quiet();
+}
+
+static bool advertises(void)
+{
+	return decision(lab)->bgp.reason == ANNOUNCE_YES;
+}
+
+/* Makes node2 a next hop with a ready pod, so that this node withdraws for a terminating one. */
+static void bgp_pair_put(void)
+{
+	health_publish(m->nodes[1].health, RECORD_BGP, "bgp", (uint8_t[]){1, 0}, 2);
+	health_publish(m->nodes[1].health, RECORD_SERVING, "d/web", (uint8_t[]){SERVING_READY}, 1);
+	local_put(READY("node1") READY("node2"), false, true);
+	assert_true(advertises());
+}
+
+static void test_route_waits_for_the_rules(void **)
+{
+	bgp_pair_put();
+	pods_put(DRAINING("node1") READY("node2") CLOSED("node3"));
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
+	run_for(200 * MS);
+	assert_true(advertises());
+	offer_set(2, "node1", 0, FORWARDING_ACCEPTS);
+	run_for(50 * MS);
+	assert_false(advertises());
+	assert_true(forwarding_is_ready(f, &vip, "node2") && forwarding_is_ready(f, &vip, "node3"));
+}
+
+static void test_changes_do_not_hold_back_a_route(void **)
+{
+	usec_t start;
+
+	put(lab, API_NODE, "{'metadata':{'name':'node3'}}");
+	bgp_pair_put();
+	start = lab->now;
+	for (int i = 0; advertises(); i++) {
+		assert_true(lab->now <= start + FORWARDING_WAIT + 20 * MS);
+		pods_put(i % 2 ? DRAINING("node1") READY("node2")
+			       : DRAINING("node1") READY("node2") READY("node3"));
+		run_for(10 * MS);
+	}
+	assert_true(lab->now >= start + FORWARDING_WAIT);
+}
+
+static void test_route_waits_for_no_dead_node(void **)
+{
+	bgp_pair_put();
+	m->nodes[2].off = true;
+	run_for(S);
+	offer_set(1, "node1", 0, FORWARDING_ACCEPTS);
+	pods_put(DRAINING("node1") READY("node2") READY("node3"));
+	run_for(100 * MS);
+	assert_false(advertises());
+	assert_int_equal(f->hold_until, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -378,6 +570,11 @@ int main(void)
 		TEST(test_short_silence_leaves_nothing),
 		TEST(test_dead_owner),
 		TEST(test_pause),
+		TEST(test_paused_owner_gets_the_vip_back_once),
+		TEST(test_steady_owner_gets_the_vip_back_again),
+		TEST(test_no_return_after_an_outage),
+		TEST(test_no_return_without_forwarding),
+		TEST(test_no_return_after_a_reboot),
 		TEST(test_source_never_confirms),
 		TEST(test_source_shuts_down),
 		TEST(test_source_gets_a_new_speaker),
@@ -389,11 +586,17 @@ int main(void)
 		TEST(test_drain),
 		TEST(test_preferred_node_waits),
 		TEST(test_successor_waits),
+		TEST(test_resumed_owner_waits),
 		TEST(test_wait_is_bounded),
 		TEST(test_no_wait_without_forwarding),
 		TEST(test_source_of_the_source),
 		TEST(test_distance_is_limited),
 		TEST(test_this_node_is_the_source),
+		TEST(test_hung_pod_is_no_rollout),
+		TEST(test_rollout_ends_with_its_pod),
+		TEST(test_route_waits_for_the_rules),
+		TEST(test_changes_do_not_hold_back_a_route),
+		TEST(test_route_waits_for_no_dead_node),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

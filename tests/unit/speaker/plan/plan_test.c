@@ -388,6 +388,38 @@ static void test_termination_without_api_server(void **)
 	assert_exits(lab, SESSIONS_ANNOUNCE);
 }
 
+static void readyz_respond(struct lab *lab, int status, const char *text)
+{
+	plan_recv_readyz(lab->plan,
+			 &(struct kube_result){.ok = status == 200, .status = status, .text = text},
+			 lab->now);
+}
+
+/* No read of the pod completes, because etcd has stopped or stalled. */
+static void test_termination_with_stopping_api_server(void **)
+{
+	static const char stopping[] = "[+]ping ok\n[-]shutdown failed: reason withheld\n";
+	struct lab *lab = lab_terminated(POD_RUNNING, OWN_NODE("True"));
+
+	for (int i = 0; i < 2; i++) {
+		readyz_respond(lab, 200, "ok");
+		readyz_respond(lab, 500,
+			       "[-]informer-sync failed: reason withheld\n[+]shutdown ok\n");
+		readyz_respond(lab, 0, NULL);
+	}
+	readyz_respond(lab, 500, stopping);
+	assert_undecided(lab);
+	readyz_respond(lab, 500, stopping);
+	assert_exits(lab, SESSIONS_SHUTDOWN);
+
+	/* Another node's API server stops during a rollout, and still returns the pod. */
+	lab = lab_terminated(POD_RUNNING, OWN_NODE("True"));
+	readyz_respond(lab, 500, stopping);
+	pod_respond(lab, 200, POD_DELETED);
+	readyz_respond(lab, 500, stopping);
+	assert_exits(lab, SESSIONS_ANNOUNCE);
+}
+
 static bool says_node_stops(const struct lab *lab)
 {
 	return health_self(plan_context(lab->plan)->health)->status.flags & FLAG_NODE_STOPPING;
@@ -1525,6 +1557,7 @@ int main(void)
 		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_termination_without_response),
 		cmocka_unit_test(test_termination_without_api_server),
+		cmocka_unit_test(test_termination_with_stopping_api_server),
 		cmocka_unit_test(test_termination_with_slow_response),
 		cmocka_unit_test(test_node_stopping_flag),
 		cmocka_unit_test(test_termination_with_watch_event),
