@@ -4,7 +4,7 @@
 import re
 
 from tests.cluster.images import PROJECT
-from tests.support.bgp.routers import Frr
+from tests.support.bgp.routers import Bird, Frr
 
 PAGE = (PROJECT / "docs/how-to/bgp.md").read_text()
 
@@ -21,3 +21,8 @@ class DocumentedFrr(Frr):
         super().start()
         (self.dir / "page.conf").write_text(re.search(r"```frr\n(.*?)```", self.page, re.DOTALL)[1])
         self.ns.run(["vtysh", "--vty_socket", str(self.dir), "-f", str(self.dir / "page.conf")])
+
+
+class DocumentedBird(Bird):
+    def config(self):
+        return re.search(r"```bird\n(.*?)```", PAGE, re.DOTALL)[1]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The router configuration in docs/how-to/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
+"""The router configurations in docs/how-to/bgp.md, loaded verbatim into FRR and BIRD, work with the BGP and BFD engines."""
 
 import contextlib
 import re
@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from tests.cluster.netns import Netns
-from tests.e2e.docs.documented_routers import PAGE, DocumentedFrr
+from tests.e2e.docs.documented_routers import PAGE, DocumentedBird, DocumentedFrr
 from tests.kubeadm import docs
 from tests.support.bfd.wire import BfdProbe
 from tests.support.bgp.matrix import add_link
@@ -32,16 +32,16 @@ def objects():
 
 
 @pytest.fixture
-def router():
+def router(request):
     with contextlib.ExitStack() as stack:
         node_ns, router_ns = (stack.enter_context(contextlib.closing(Netns.create(f"docs-{name}"))) for name in ("node", "router"))
         for ns in (node_ns, router_ns):
             ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
         add_link(node_ns, router_ns, "w", Addresses)
-        frr = stack.enter_context(contextlib.closing(DocumentedFrr(router_ns, [{}], bfd=" ")))
-        frr.node_ns = node_ns
-        frr.start()
-        yield frr
+        daemon = stack.enter_context(contextlib.closing(getattr(request, "param", DocumentedFrr)(router_ns, [{}], bfd=" ")))
+        daemon.node_ns = node_ns
+        daemon.start()
+        yield daemon
 
 
 @contextlib.contextmanager
@@ -61,17 +61,33 @@ def speaker(router, backend="frr", **settings):
         }, backend=backend)
         bgp.routes("tor", {"prefix": VIP}, {"prefix": "198.51.100.1/32"})
         bgp.wait_state("tor")
-        wait_for("a current route", lambda: (route := router.route(VIP)) and not route["stale"])
+        wait_for("a current route", lambda: (route := router.route(VIP)) and not route.get("stale"))
         bfd.sessions({"remote": peer["peerAddress"], "tx_ms": profile["transmitInterval"], "rx_ms": profile["receiveInterval"]})
         wait_for("BFD is up", lambda: router.bfd_session(NODE).get("status") == "up")
         yield bgp
 
 
+both_routers = pytest.mark.parametrize("router", [DocumentedFrr, DocumentedBird], indirect=True)
+
+
+@both_routers
 def test_router_accepts_only_the_pool(router):
     with speaker(router):
-        route = router.route(VIP)
-        assert route["next_hops"] == {NODE} and route["valid"]
+        wait_for("the kernel's route", lambda: NODE in router.ns.run(["ip", "route", "show", VIP]).stdout)
         assert not router.route("198.51.100.1/32")
+
+
+@both_routers
+def test_route_returns_after_a_link_failure(router):
+    """BIRD's default error wait time would reject the node for a minute."""
+    with speaker(router):
+        router.node_ns.ip(f"route add blackhole {Addresses.remote4}/32")
+        router.wait_no_route(VIP)
+        router.ns.ip("link set w down")
+        router.node_ns.ip(f"route delete blackhole {Addresses.remote4}/32")
+        time.sleep(2)
+        router.ns.ip("link set w up")
+        router.wait_route(VIP, 20)
 
 
 def test_route_survives_a_restart(router):
@@ -84,6 +100,7 @@ def test_route_survives_a_restart(router):
         assert route and route["stale"]
 
 
+@both_routers
 def test_route_of_a_dead_node_is_removed(router):
     with speaker(router):
         router.node_ns.ip("address flush dev w")

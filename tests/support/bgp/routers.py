@@ -234,10 +234,10 @@ class Bird(Router):
             lines.append("  ipv6 { import all; export none; import table on; };")
         return "\n".join(lines + ["}"])
 
-    def start(self):
+    def config(self):
         unnumbered = [n["interface"] for n in self.neighbors if not n["address"]]
         radv = "".join(f'interface "{i}" {{ max ra interval 4; }};' for i in unnumbered)
-        (self.dir / "bird.conf").write_text(
+        return (
             "router id 10.0.0.101;\nprotocol device { scan time 1; }\n"
             "protocol direct { ipv4; ipv6; }\n"
             + ("protocol kernel { merge paths; ipv4 { export where source = RTS_BGP; }; }\n" if self.install_routes else "")
@@ -247,6 +247,9 @@ class Bird(Router):
             + "\n".join(self.protocol(i, n) for i, n in enumerate(self.neighbors))
             + "\n"
         )
+
+    def start(self):
+        (self.dir / "bird.conf").write_text(self.config())
         self.spawn(
             ["bird", "-f", "-c", str(self.dir / "bird.conf"), "-s", str(self.dir / "bird.ctl"),
              "-D", str(self.dir / "bird.log")],
