@@ -137,7 +137,7 @@ spec:
                     type: boolean
                   keepConnections:
                     description: >-
-                      If unset, open TCP connections to a layer 2 VIP survive a pause of its node and a rollout, where
+                      If unset, open TCP connections survive a pause of their node and a rollout, where
                       the nodes support that. If true, they survive every move between running nodes, and an unset
                       enabled counts as true. The field has no effect if enabled is false. If false, every move resets them.
                     type: boolean

@@ -165,7 +165,7 @@ def test_the_steps_of_test_debian_do_not_run_on_the_host(tmp_path, step):
 def test_help_comes_before_any_work(tmp_path, script, arguments):
     """The script runs in a copy of the scripts, and can start no program that would build or install anything."""
     project, programs = tmp_path / "project", tmp_path / "bin"
-    for directory in "hack", "tests/bench/compare":
+    for directory in "hack", "tests/bench/compare", "tests/matrix":
         shutil.copytree(ROOT / directory, project / directory)
     programs.mkdir()
     for name in "bash dirname sed".split():
