@@ -3,6 +3,9 @@
 IPVS mode. Only heartbeatTimeout is longer, because that node is emulated.
 """
 
+import contextlib
+import socket
+
 import pytest
 
 from tests.cluster import traffic
@@ -15,6 +18,9 @@ from tests.kernel.checks import (  # noqa: F401
 from tests.kernel.node import NICS, GuestNode
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
+
+READY, UNREADY = ({"ready": ready, "serving": ready, "terminating": False} for ready in (True, False))
+TERMINATING = {"ready": False, "serving": True, "terminating": True}
 
 
 @pytest.fixture(name="lab", scope="module")
@@ -47,38 +53,56 @@ def wait_owner(lab, guest, node):
         wait_served(guest, lab.cluster.client(), address, node)
 
 
-def set_terminating(lab, node, terminating):
-    """Changes the node's endpoints as the EndpointSlice controller does for a pod that is deleted but still serves."""
+def set_endpoints(lab, node, conditions):
+    """Changes the conditions of the node's endpoints, as the EndpointSlice controller does."""
     path = f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices"
     for item in lab.api.request("GET", f"{path}?labelSelector=kubernetes.io/service-name=lan")["items"]:
         for endpoint in item["endpoints"]:
             if endpoint["nodeName"] == node.name:
-                endpoint["conditions"] = {"ready": not terminating, "serving": True, "terminating": terminating}
+                endpoint["conditions"] = conditions
                 lab.api.request("PUT", f"{path}/{item['metadata']['name']}", item)
+
+
+def join_session(address):
+    session = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    session.settimeout(30)
+    session.connect((address, 80))
+    session.send(b"session join")
+    session.recv(100)
+    return session
 
 
 def test_pause(lab, guest, guest_pod):
     address = lab.addresses("lan")[0]
     set_policy(lab, guest, "Cluster")
-    with streams(lab, guest) as connections:
+    with streams(lab, guest) as connections, contextlib.closing(lab.cluster.client().ns.call(lambda: join_session(address))) as session:
         with traffic.ArpProbe(lab.cluster.client(), [address], interval=0.2) as probe:
             guest.stall(4)
         assert lab.cluster.nodes[0].mac in {mac for _, mac in probe.replies[address]}, "the VIP did not move"
+        wait_owner(lab, guest, guest)
+        session.send(b"session ping")
+        assert session.recv(100)
     assert not connections.broken
 
 
 def test_rollout(lab, guest, guest_pod):
-    """The VIPs leave the node of a terminating pod: first the IPVS node, and then the other one."""
+    """The VIPs leave the node of a terminating pod: first the IPVS node, and then the other one. The connections end with that pod."""
     native = lab.cluster.nodes[0]
     set_policy(lab, guest, "Local")
     for owner, successor in (guest, native), (native, guest):
         try:
             with streams(lab, guest) as connections:
-                set_terminating(lab, owner, True)
+                set_endpoints(lab, owner, TERMINATING)
                 wait_owner(lab, guest, successor)
+                assert not connections.verify(), f"after the move to {successor.name}"
+                # Another pod is still terminating, so only the node that tracks the connections can end them.
+                set_endpoints(lab, successor, TERMINATING)
+                set_endpoints(lab, owner, UNREADY)
+                guest.wait(lambda: len(connections.broken) == len(connections.backends), "the end of the connections")
         finally:
-            set_terminating(lab, owner, False)
-        assert not connections.broken, f"after the move to {successor.name}"
+            for node in successor, owner:
+                set_endpoints(lab, node, READY)
+        assert all("Reset" in why for _, why in connections.broken.values()), connections.broken
 
 
 def test_dead_node(lab, guest, guest_pod):

@@ -19,7 +19,7 @@ import yaml
 from tests.cluster.images import PROGRAMS, PROJECT, build_directory
 
 # Takes the place of the previous release until a tag exists.
-PINNED_COMMIT = "165a1ef2397ca6b7bac88465c478fd8a6ec28235"
+PINNED_COMMIT = "620e26dec5c76211e0200da8abef78732d651a51"
 # The oldest version in docs/reference/changes.md. Its speakers have no NET_ADMIN by default.
 OLDEST_COMMIT = "ea21d55ef0c7056b76d9d6174e5227c0fb3ab0fe"
 DIRECTORY = PROJECT / "build/versions"

@@ -1525,7 +1525,8 @@ cases:
       bgppeers:
         items:
           - {metadata: {name: tor1, namespace: ns}, spec: {enableGracefulRestart: true}}
-          - {metadata: {name: tor2, namespace: ns}, spec: {}}
+          - {metadata: {name: tor2, namespace: ns}, spec: {enableGracefulRestart: false}}
+          - {metadata: {name: tor3, namespace: ns}, spec: {}}
     findings: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
   - id: helm-leftover-is-newer
     facts:

@@ -171,7 +171,10 @@ static void test_speaker(void **state)
 		 "--keep-connections=false"},
 		{"{'dataPlane':{'enabled':null}}", SPEAKER ".securityContext.capabilities",
 		 "{'drop':['ALL'],'add':['NET_RAW','NET_ADMIN']}"},
-		{"{'dataPlane':{'enabled':false}}", SPEAKER ".args",
+		{"{'dataPlane':{'keepConnections':true}}", SPEAKER ".args[4]", "--data-plane=true"},
+		{"{'dataPlane':{'keepConnections':true}}",
+		 "metadata.annotations/metallb.io/data-plane", "true"},
+		{"{'dataPlane':{'enabled':false,'keepConnections':true}}", SPEAKER ".args",
 		 "['--port=9120','--health-probe-port=17472','--log-level=info',"
 		 "'--canary-service=canary']"},
 		{"{'dataPlane':{'enabled':false}}", SPEAKER ".securityContext.capabilities",
