@@ -179,6 +179,7 @@ def test_production_values(proxy, flags):
     found = render(values)
     assert not warnings(values)
     assert flags <= set(container(found, "speaker")["args"])
+    assert ("NET_ADMIN" in container(found, "speaker")["securityContext"]["capabilities"]["add"]) == (proxy == "kube-proxy")
     assert found["Service", "metallb-canary"]["spec"]["ports"][0]["nodePort"] == 30049
 
 

@@ -313,14 +313,15 @@ static void report_graceful_restart(struct checker *ck)
 	json_for_each (ck->f->results[FACT_PEERS].value, peer) {
 		const char *name = kube_meta_str(peer, "name");
 		json_object *spec = kube_json_get(peer, "spec");
-		bool by_default = !kube_json_get(spec, "enableGracefulRestart") &&
+		bool by_default = ck->cluster->settings.backend != BACKEND_FRR_K8S &&
+				  !kube_json_get(spec, "enableGracefulRestart") &&
 				  !*kube_json_str(spec, "bfdProfile");
 
 		if (!by_default && !json_flag(spec, "enableGracefulRestart"))
 			check_report_on(
 				ck, ABOUT(.peer = name, .label = name), NOTE,
-				"recreate the BGPPeer with enableGracefulRestart: true if it has a "
-				"bfdProfile, and otherwise without that field",
+				"recreate the BGPPeer with enableGracefulRestart: true and a "
+				"bfdProfile or, with the built-in BGP, without both",
 				"BGPPeer {}: open connections may be dropped when a speaker "
 				"restarts");
 	}
