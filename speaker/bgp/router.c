@@ -136,7 +136,9 @@ static bool has_same_endpoints(const struct bgp_peer_config *a, const struct bgp
 static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 				    const struct bgp_peer_config *cfg, usec_t now)
 {
-	static const char reason[] = "the peer's configuration changed";
+	const char *reason = cfg->brief_restart && cfg->restart_s != BGP_RESTART_BRIEF_S
+				     ? "reconnecting with a longer restart time for a rollout"
+				     : "the peer's configuration changed";
 	struct bgp_peer *p;
 
 	if (bgp_peer_config_same_session(&old->cfg, cfg)) {

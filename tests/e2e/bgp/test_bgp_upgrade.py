@@ -63,7 +63,8 @@ def wait_routes(lab, names, timeout=60):
 
 
 def helpers(lab):
-    return [name for name, router in lab.routers.items() if not isinstance(router, BirdWithoutRestart)]
+    """GoBGP rejects a neighbor for 5 s after any session has closed, so it cannot be asked for a longer restart time."""
+    return [name for name, router in lab.routers.items() if isinstance(router, (Frr, ForwardingBird))]
 
 
 def wait_no_speaker(lab):
@@ -86,9 +87,7 @@ def without_successor(lab):
 
 def test_rollout_changes_no_route(lab):
     for router in map(lab.routers.get, helpers(lab)):
-        monitors = [["gobgp", "monitor", "global", "rib", "-a", family] for family in ("ipv4", "ipv6")]
-        for argv in monitors if isinstance(router, Gobgp) else [["ip", "monitor", "route"]]:
-            router.spawn(argv, "monitor.log")
+        router.spawn(["ip", "monitor", "route"], "monitor.log")
     with without_successor(lab):
         time.sleep(2 * BRIEF_S)
         wait_routes(lab, helpers(lab), 0)
@@ -96,7 +95,7 @@ def test_rollout_changes_no_route(lab):
     wait_routes(lab, lab.routers.keys())
 
     def deletions(name):
-        return [line for line in (lab.routers[name].dir / "monitor.log").read_text().splitlines() if line.startswith("Deleted") or "DELROUTE" in line]
+        return [line for line in (lab.routers[name].dir / "monitor.log").read_text().splitlines() if line.startswith("Deleted")]
 
     assert {name: deletions(name) for name in helpers(lab) if deletions(name)} == {}
     lab.api.delete("Service", "web", lab.namespace)
