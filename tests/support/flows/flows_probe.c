@@ -30,7 +30,8 @@ static bool peer_decode(json_object *o, struct flow_peer *p)
 static const char *apply(struct reconciler *table, json_object *o)
 {
 	static const struct service_port port = {.protocol = SVC_TCP, .port = 80};
-	static const struct service service = {.ports = &port, .n_ports = 1};
+	static const struct service service = {
+		.external_traffic_policy = "Cluster", .ports = &port, .n_ports = 1};
 	json_object *list = json_object_object_get(o, "peers");
 	_cleanup_free_ struct flow_peer *peers = xcalloc(json_length(list), sizeof(*peers));
 	struct dataplane_vip vip = {.service = &service};

@@ -106,7 +106,7 @@ static void test_config(void **state)
 	      F(ttl_security_hops), F(hold_ns), F(keepalive_ns), F(connect_ns),
 	      SELECT(node_selectors), STR(password), STR(secret_name), STR(secret_namespace),
 	      F(password_from_secret), STR(bfd_profile), STR(vrf), F(graceful_restart),
-	      F(ebgp_multihop), F(disable_mp), F(dual_stack), STR(from[0].key),
+	      F(brief_restart), F(ebgp_multihop), F(disable_mp), F(dual_stack), STR(from[0].key),
 	      F(from[0].annotation), STR(from[1].key), F(from[1].annotation), STR(from[2].key),
 	      F(from[2].annotation), STR(from[3].key), F(from[3].annotation), F(resolved),
 	      F(gateway_family), F(age_rank));

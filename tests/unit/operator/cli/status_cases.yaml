@@ -1561,7 +1561,6 @@ cases:
       servicel2statuses: *on-all-interfaces
       l2advertisements: &all-pools {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
       bgpsessions: {items: []}
-    why: ["note bgp-sessions: BGPPeer tor: open connections"]
   - id: pool-in-no-subnet-that-the-probe-reaches
     exit: 0
     facts:

@@ -457,23 +457,21 @@ static const struct defaults_case {
 	uint32_t local_pref;
 	uint8_t ttl;
 } defaults_cases[] = {
-	{"native", BACKEND_NATIVE, 65000, "", false, UNSET, UNSET, UNSET, 90, 30, 30, 0, 0},
-	{"native, iBGP", BACKEND_NATIVE, 64512, "", false, UNSET, UNSET, UNSET, 90, 30, 30, 0, 0},
-	{"native, multihop", BACKEND_NATIVE, 65000, "", true, UNSET, UNSET, UNSET, 90, 30, 30, 0,
-	 0},
-	{"native, hold 9", BACKEND_NATIVE, 65000, "", false, 9 * S, UNSET, UNSET, 9, 3, 30, 0, 0},
-	{"native, hold 0", BACKEND_NATIVE, 65000, "", false, 0, UNSET, UNSET, 0, 0, 30, 0, 0},
-	{"frr", BACKEND_FRR, 65000, "", false, UNSET, UNSET, UNSET, 180, 60, 30, 100, 1},
-	{"frr, iBGP", BACKEND_FRR, 64512, "", false, UNSET, UNSET, UNSET, 180, 60, 30, 100, 255},
-	{"frr, multihop", BACKEND_FRR, 65000, "", true, UNSET, UNSET, UNSET, 180, 60, 30, 100, 255},
-	{"frr, internal", BACKEND_FRR, 0, "internal", false, UNSET, UNSET, UNSET, 180, 60, 30, 100,
+	{"native", BACKEND_NATIVE, 65000, "", false, UNSET, UNSET, UNSET, 90, 30, 5, 0, 0},
+	{"native, iBGP", BACKEND_NATIVE, 64512, "", false, UNSET, UNSET, UNSET, 90, 30, 5, 0, 0},
+	{"native, multihop", BACKEND_NATIVE, 65000, "", true, UNSET, UNSET, UNSET, 90, 30, 5, 0, 0},
+	{"native, hold 9", BACKEND_NATIVE, 65000, "", false, 9 * S, UNSET, UNSET, 9, 3, 5, 0, 0},
+	{"native, hold 0", BACKEND_NATIVE, 65000, "", false, 0, UNSET, UNSET, 0, 0, 5, 0, 0},
+	{"frr", BACKEND_FRR, 65000, "", false, UNSET, UNSET, UNSET, 180, 60, 5, 100, 1},
+	{"frr, iBGP", BACKEND_FRR, 64512, "", false, UNSET, UNSET, UNSET, 180, 60, 5, 100, 255},
+	{"frr, multihop", BACKEND_FRR, 65000, "", true, UNSET, UNSET, UNSET, 180, 60, 5, 100, 255},
+	{"frr, internal", BACKEND_FRR, 0, "internal", false, UNSET, UNSET, UNSET, 180, 60, 5, 100,
 	 255},
-	{"frr, external", BACKEND_FRR, 0, "external", false, UNSET, UNSET, UNSET, 180, 60, 30, 100,
+	{"frr, external", BACKEND_FRR, 0, "external", false, UNSET, UNSET, UNSET, 180, 60, 5, 100,
 	 1},
-	{"frr, timers", BACKEND_FRR, 65000, "", false, 9 * S, 2 * S, 5 * S, 9, 2, 5, 100, 1},
-	{"frr, no timers", BACKEND_FRR, 65000, "", false, 0, 0, UNSET, 0, 0, 30, 100, 1},
-	{"frr, half a second", BACKEND_FRR, 65000, "", false, 3 * S, S / 2, UNSET, 3, 1, 30, 100,
-	 1},
+	{"frr, timers", BACKEND_FRR, 65000, "", false, 9 * S, 2 * S, 31 * S, 9, 2, 31, 100, 1},
+	{"frr, no timers", BACKEND_FRR, 65000, "", false, 0, 0, UNSET, 0, 0, 5, 100, 1},
+	{"frr, half a second", BACKEND_FRR, 65000, "", false, 3 * S, S / 2, UNSET, 3, 1, 5, 100, 1},
 };
 
 static void test_backend_defaults(void **state)

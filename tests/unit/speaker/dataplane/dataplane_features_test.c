@@ -84,8 +84,8 @@ static void test_inputs(void **state)
 		{&all_alive, DATAPLANE_OBJECTS, "UUUUU", START + 20 * MS},
 		{&all_alive, DATAPLANE_DECISIONS, "UUU-U", START + 20 * MS},
 		{&all_alive, DATAPLANE_SHARES, "---U-", START + 20 * MS},
-		{&all_alive, DATAPLANE_ENDPOINTS, "-----", START + S},
-		{&one_dead, DATAPLANE_ENDPOINTS, "U----", START + 20 * MS},
+		{&all_alive, DATAPLANE_ENDPOINTS, "--U--", START + 20 * MS},
+		{&one_dead, DATAPLANE_ENDPOINTS, "U-U--", START + 20 * MS},
 	};
 
 	(void)state;
@@ -104,7 +104,7 @@ static void test_object_kinds(void **state)
 	(void)state;
 	for (enum api_kind kind = 0; kind < API_KIND_COUNT; kind++) {
 		struct features f = running(&one_dead);
-		const char *others = kind == API_ENDPOINTSLICE ? "U----" : "-----";
+		const char *others = kind == API_ENDPOINTSLICE ? "U-U--" : "-----";
 		enum dataplane_input input;
 
 		if (features_input_of(kind, &input))

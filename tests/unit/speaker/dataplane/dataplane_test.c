@@ -11,7 +11,8 @@
 #include "tests/unit/speaker/dataplane/nft_summary.h"
 
 static const struct service_port ports[] = {{"http", SVC_TCP, 80}, {"dns", SVC_UDP, 53}};
-static const struct service service = {.ports = ports, .n_ports = 2};
+static const struct service service = {
+	.external_traffic_policy = "Cluster", .ports = ports, .n_ports = 2};
 
 static struct flow_peer peer(const char *v4, const char *v6, uint8_t mac)
 {

@@ -288,6 +288,9 @@ static void test_hash(void **state)
 		FIELD_IGNORED(struct dataplane_view, on_demand, "constant"),
 		FIELD_IGNORED(struct dataplane_view, moved, "tracked by forwarding_update()"),
 		FIELD_IGNORED(struct dataplane_view, n_moved, "tracked by forwarding_update()"),
+		FIELD_IGNORED(struct dataplane_view, pods, "tracked by enum dataplane_input"),
+		FIELD_IGNORED(struct dataplane_view, n_pods, "tracked by enum dataplane_input"),
+		FIELD_IGNORED(struct dataplane_view, pods_hash, "tracked by enum dataplane_input"),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
 		FIELD(struct dataplane_view, n_gateways),
 		FIELD(struct dataplane_view, node_links),
@@ -338,8 +341,9 @@ static void test_request_has_all_fields(void **state)
 	struct dataplane_vip vip = {.service = &service, .shares = shares, .n_shares = 1},
 			     other_vip = {.service = &service};
 	struct dataplane_view v = {
-		"self",      .dead = {names, 1},   .peers = &peer,  .n_peers = 1,   .vips = &vip,
-		.n_vips = 1, .gateways = gateways, .n_gateways = 1, .moved = moved, .n_moved = 1};
+		"self",         .dead = {names, 1}, .peers = &peer,       .n_peers = 1,
+		.vips = &vip,   .n_vips = 1,        .gateways = gateways, .n_gateways = 1,
+		.moved = moved, .n_moved = 1,       .pods = moved,        .n_pods = 1};
 	const struct field view_fields[] = {
 		FIELD_TO(struct dataplane_view, self, "b"),
 		FIELD(struct dataplane_view, ipvs),
@@ -360,6 +364,9 @@ static void test_request_has_all_fields(void **state)
 		FIELD(struct dataplane_view, on_demand),
 		FIELD_TO(struct dataplane_view, moved, moved + 1),
 		FIELD(struct dataplane_view, n_moved),
+		FIELD_TO(struct dataplane_view, pods, moved + 1),
+		FIELD(struct dataplane_view, n_pods),
+		FIELD(struct dataplane_view, pods_hash),
 		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
 		FIELD(struct dataplane_view, n_gateways),
 		FIELD(struct dataplane_view, node_links),
