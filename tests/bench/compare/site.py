@@ -35,9 +35,9 @@ def _parse(manifest):
     return [obj for obj in yaml.load_all(manifest, yaml.CSafeLoader) if obj]
 
 
-def metallb_c():
-    """Returns the release image of this tree, with config/default."""
-    image = built_image()
+def metallb_c(image=None):
+    """Returns this tree's config/default, by default with the release image."""
+    image = image or built_image()
     version = _output("git", "-C", PROJECT, "describe", "--always", "--dirty", "--abbrev=8").strip() if (PROJECT / ".git").exists() else "unknown"
     manifest = _output(real.assets_directory() / "kubectl", "kustomize", PROJECT / "config/default")
     return System("metallb-c", version, _parse(manifest), {"metallb-c": image})
