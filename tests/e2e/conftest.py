@@ -27,7 +27,8 @@ EXTENDED_RUN = {
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """
-    random_faults matrix bgp_upgrade speaker_only migration_traffic migration_frr_k8s shared_writes switches admission_policies version_skew cli_probe node_checks failover_no_move failover
+    random_faults matrix bgp_upgrade speaker_only migration_traffic migration_frr_k8s shared_writes switches admission_policies
+    version_skew cli_probe node_checks failover_no_move failover
     failover_data_plane cli_rollouts reinstall long_uptime return_gateway lost_speaker default_forwarding chart_cluster keep_connections api_faults webhook_lifecycle
     layer2_keys layer2_split_brain layer2_firewall bgp_engine_conflicts bgp_conflicts layer2_connections lifecycle_settings bgp_frrk8s
     lifecycle_migration cli_diagnostics layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker

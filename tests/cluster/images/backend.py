@@ -72,7 +72,8 @@ async def serve(reader, writer):
         path = request.split(b" ")[1].decode()
         if path.startswith("/flow/"):
             writer.write(f"{socket.gethostname()} {writer.get_extra_info('peername')[0]}\n".encode())
-            await {"echo": echo, "fill": fill, "sink": sink}[path.removeprefix("/flow/")](reader, writer)
+            handler = {"echo": echo, "fill": fill, "sink": sink}[path.removeprefix("/flow/")]
+            await handler(reader, writer)
             return
         if path == "/echo":
             writer.write(f"{socket.gethostname()}\n".encode())
