@@ -281,8 +281,6 @@ void api_schema_check(enum api_kind kind, json_object *json, json_object *old,
 		check_metadata(&c, json, kind);
 		if (kind <= API_METALLB)
 			check_shape(&c, schema_metallb_shape(kind, version), json, true);
-		else if (kind == API_SERVICE)
-			check_shape(&c, &check_service_shape, json, true);
 		if (report->n_issues == 0)
 			check_rules(&c, kind, version, json, old);
 	} else {

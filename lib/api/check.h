@@ -30,9 +30,6 @@ void check_add_at(struct check *c, const char *member, enum schema_issue_type ty
 void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top);
 /* Validates the object's metadata. */
 void check_metadata(struct check *c, json_object *json, enum api_kind kind);
-extern const struct shape check_service_shape;
-/* Validates the cross-field rules of a Service. `old` is the stored object, or NULL. */
-void check_service(struct check *c, json_object *json, json_object *old);
 /* Validates cross-field and immutability rules. `old` is the stored object, or NULL. */
 void check_rules(struct check *c, enum api_kind kind, const char *api_version, json_object *json,
 		 json_object *old);

@@ -60,6 +60,37 @@ static void check_immutable(struct check *c, json_object *json, json_object *old
 	check_add_at(c, path, SCHEMA_INVALID, "cannot be changed");
 }
 
+static void check_one_of(struct check *c, const char *field, json_object *value,
+			 const char *const allowed[])
+{
+	const char *text = json_object_get_string(value) ?: "";
+
+	while (*allowed && strcmp(*allowed, text) != 0)
+		allowed++;
+	if (*text && !*allowed)
+		check_add_at(c, field, SCHEMA_UNSUPPORTED, "unknown value \"%.100s\"", text);
+}
+
+#define ONE_OF(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/*
+ * Rejects only the values that the allocator would silently misread. The other rules of the API
+ * server differ between its versions.
+ */
+static void check_service(struct check *c, json_object *spec)
+{
+	check_one_of(c, "spec.type", kube_json_get(spec, "type"),
+		     ONE_OF("ClusterIP", "NodePort", "LoadBalancer", "ExternalName"));
+	if (!json_is(spec, "type", "LoadBalancer"))
+		return;
+	check_one_of(c, "spec.externalTrafficPolicy", kube_json_get(spec, "externalTrafficPolicy"),
+		     ONE_OF("Cluster", "Local"));
+	check_one_of(c, "spec.ipFamilyPolicy", kube_json_get(spec, "ipFamilyPolicy"),
+		     ONE_OF("SingleStack", "PreferDualStack", "RequireDualStack"));
+	json_for_each (kube_json_get(spec, "ipFamilies"), family)
+		check_one_of(c, "spec.ipFamilies", family, ONE_OF("IPv4", "IPv6"));
+}
+
 void check_rules(struct check *c, enum api_kind kind, const char *api_version, json_object *json,
 		 json_object *old)
 {
@@ -83,7 +114,7 @@ void check_rules(struct check *c, enum api_kind kind, const char *api_version, j
 		check_immutable(c, json, old, "status", "serviceNamespace");
 		break;
 	case API_SERVICE:
-		check_service(c, json, old);
+		check_service(c, kube_json_get(json, "spec"));
 		break;
 	default:
 		break;

@@ -38,18 +38,12 @@ def with_ranges(text, service=SERVICE):
     return service.replace("note: x", f"service.beta.kubernetes.io/load-balancer-source-ranges: '{text}'")
 
 
-# Services that only StrictIPCIDRValidation rejects, which is the default from Kubernetes 1.36 on, with the plugin's message.
-AMBIGUOUS_IPS = {
-    "host_bits": (service_with("loadBalancerSourceRanges: [192.168.1.5/24]"), '"192.168.1.5/24" has host bits set; use 192.168.1.0/24'),
-    "host_bits_ipv6": (service_with("loadBalancerSourceRanges: ['2001:db8::1/64']"), "use 2001:db8::/64"),
-    "zeros_in_range": (service_with("loadBalancerSourceRanges: [010.0.0.0/8]"), "spec.loadBalancerSourceRanges"),
-    "zeros_in_length": (service_with("loadBalancerSourceRanges: [10.0.0.0/08]"), "spec.loadBalancerSourceRanges"),
-    "mapped_range": (service_with("loadBalancerSourceRanges: ['::ffff:10.0.0.0/104']"), "spec.loadBalancerSourceRanges"),
-    "zeros_in_external_ip": (service_with("externalIPs: [192.168.001.5]"), "spec.externalIPs"),
-    "mapped_external_ip": (service_with("externalIPs: ['::ffff:192.168.1.5']"), "spec.externalIPs"),
-    "zeros_in_cluster_ip": (service_with("clusterIP: 10.96.0.09"), "spec.clusterIP:"),
-    "mapped_cluster_ip": (service_with("clusterIP: '::ffff:10.96.0.9', clusterIPs: ['::ffff:10.96.0.9']"), "spec.clusterIPs"),
-    "annotation": (with_ranges("10.0.0.0/8, 192.168.1.5/24"), "load-balancer-source-ranges]"),
+# Services that only some supported versions of Kubernetes accept.
+VERSION_DEPENDENT = {
+    "host_bits": with_ranges("192.168.1.5/24", service_with("loadBalancerSourceRanges: [10.0.0.1/8, '2001:db8::1/64']")),
+    "zeros": service_with("loadBalancerSourceRanges: [010.0.0.0/08], externalIPs: [192.168.001.5], clusterIP: 10.96.0.09"),
+    "mapped": service_with("loadBalancerSourceRanges: ['::ffff:10.0.0.0/104'], externalIPs: ['::ffff:192.168.1.5'], clusterIP: '::ffff:10.96.0.9'"),
+    "removed_field": service_with("topologyKeys: ['*']"),
 }
 ACCEPTED = {
     "utf16": f"\ufeff{POOL}---\n{ASKS}".replace("\n", "\r\n").encode("utf-16-le"),
@@ -77,10 +71,6 @@ ACCEPTED = {
     "empty_status": f"{POOL}status: {{}}\n---\n{SERVICE}",  # as from MetalLB's ConfigMap converter
     "invalid_status": f"{POOL}status: {{assignedIPv4: many}}\n---\n{SERVICE}",
     "empty_policy": POOL + "---\n" + service_with("externalTrafficPolicy: '', sessionAffinity: ''"),
-    "lenient_ips": POOL + "---\n" + service_with("loadBalancerSourceRanges: [' 192.0.2.0/24 ', '2001:0DB8::/32'], externalIPs: ['2001:0DB8:0::1']"),
-    "source_range_annotation": f"{POOL}---\n{with_ranges('192.0.2.0/24, 0.0.0.0/0 ')}",
-    "empty_source_range_annotation": f"{POOL}---\n{with_ranges(' ')}",
-    "overridden_source_range_annotation": f"{POOL}---\n{with_ranges('x', service_with('loadBalancerSourceRanges: [10.0.0.0/8]'))}",
     "one_port_twice": BOTH.replace("{port: 80}", "{name: a, port: 53, targetPort: dns-2}, {name: b, port: 53, protocol: UDP, targetPort: 0}"),
     "headless_without_ports": BOTH + "---\n{apiVersion: v1, kind: Service, metadata: {name: h}, spec: {clusterIP: None}}",
     "every_service_field": POOL + "---\n" + service_with(
@@ -126,26 +116,10 @@ REJECTED = {
     "unquoted_label": ("{apiVersion: v1, kind: Node, metadata: {name: a, labels: {rack: 1}}}", 1, "must be a string"),
     "secret_not_base64": ("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {password: a-b}}", 1, "not base64"),
     "service_name": (SERVICE.replace("web", "web.site"), 1, "metadata.name"),
-    "service_field": (service_with("loadbalancerIP: 192.0.2.11"), 1, "did you mean loadBalancerIP?"),
-    "service_annotations_in_spec": (service_with("annotations: {a: b}"), 1, "spec.annotations: unknown field"),
     "service_type": (SERVICE.replace("LoadBalancer", "Loadbalancer"), 1, "spec.type"),
     "service_policy": (service_with("externalTrafficPolicy: local"), 1, "spec.externalTrafficPolicy"),
     "service_family": (service_with("ipFamilies: [ipv6]"), 1, "spec.ipFamilies"),
-    "service_two_families": (service_with("ipFamilies: [IPv4, IPv6]"), 1, "spec.ipFamilyPolicy: must be PreferDualStack"),
-    "service_empty_family_policy": (service_with("ipFamilyPolicy: ''"), 1, "spec.ipFamilyPolicy"),
-    "service_repeated_port": (SERVICE.replace("{port: 80}", "{name: a, port: 80}, {name: b, port: 80, protocol: TCP}"), 1, "port 80/TCP is repeated"),
-    "service_quoted_target_port": (SERVICE.replace("{port: 80}", "{port: 80, targetPort: '8080'}"), 1, "targetPort 8080 is neither"),
-    "service_large_target_port": (SERVICE.replace("{port: 80}", "{port: 80, targetPort: 80800}"), 1, "targetPort 80800 is neither"),
-    "service_source_range": (service_with("loadBalancerSourceRanges: [192.0.2.1]"), 1, '"192.0.2.1" is not a CIDR'),
-    "service_external_ip": (service_with("externalIPs: [192.0.2.1/32]"), 1, "is not an IP address"),
-    "service_empty_class": (service_with("loadBalancerClass: ''"), 1, "spec.loadBalancerClass: must not be empty"),
-    "service_headless": (service_with("clusterIP: None"), 1, "does not allow spec.clusterIP: None"),
-    "service_node_port": (SERVICE.replace("LoadBalancer", "ClusterIP").replace("{port: 80}", "{port: 80, nodePort: 30080}"), 1, "does not allow a nodePort"),
-    **{f"cluster_ip_with_{field}": (service_with(f"{field}: {value}").replace("type: LoadBalancer", "type: ClusterIP"), 1, f"does not allow spec.{field}")
-       for field, value in {"externalTrafficPolicy": "Local", "loadBalancerClass": "a/b", "loadBalancerSourceRanges": "[192.0.2.0/24]",
-                            "allocateLoadBalancerNodePorts": "false"}.items()},
-    "service_without_ports": (SERVICE.replace("{port: 80}", ""), 1, "spec.ports: is required"),
-    "service_unnamed_ports": (SERVICE.replace("{port: 80}", "{port: 80}, {port: 81}"), 1, "needs a name"),
+    "service_family_policy": (service_with("ipFamilyPolicy: DualStack"), 1, "spec.ipFamilyPolicy"),
     "service_quoted_port": (SERVICE.replace("80", "'80'"), 1, "spec.ports[0].port"),
 }
 

@@ -1,16 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The plugin agrees with `kubectl apply` about manifests, and with kube-proxy about its configuration."""
 
-import re
 import subprocess
 
 import pytest
 import yaml
 
-from tests.cluster import Cluster, real
-from tests.cluster.loopback import LoopbackPlan
 from tests.e2e.admission.webhook import kubectl_try, wait_registered
-from tests.e2e.cli.manifest_cases import ACCEPTED, AMBIGUOUS_IPS, REJECTED, save, service_with, with_ranges
+from tests.e2e.cli.manifest_cases import ACCEPTED, REJECTED, save
 from tests.e2e.cli.plugin import obj, plugin, pool, stream
 
 
@@ -19,43 +16,6 @@ def test_the_cases_are_what_kubectl_does(cluster, tmp_path):
     cases = {**ACCEPTED, **{name: content for name, (content, _, _) in REJECTED.items()}}
     results = {name: kubectl_try(cluster, "apply", "--dry-run=server", "-f", save(tmp_path, content)) for name, content in cases.items()}
     assert {name: text for name, (status, text) in results.items() if (status == 0) != (name in ACCEPTED)} == {}
-
-
-class StrictApi(Cluster):
-    """Only an API server, which validates IPs as Kubernetes 1.36 does."""
-
-    def start(self):
-        gate = ["--feature-gates=StrictIPCIDRValidation=true"] if real.server_version(real.assets_directory()) < (1, 36) else []
-        self._create_state()
-        self._start_api(None, "--endpoint-reconciler-type=none", *gate)
-
-
-def test_the_ambiguous_ips_are_what_a_strict_server_rejects():
-    with StrictApi(nodes=0, images={}, faults=False, plan=LoopbackPlan()) as api:
-        def apply(text):
-            return kubectl_try(api, "apply", "--dry-run=server", "-f", "-", stdin=text)
-
-        api.wait_for(lambda: api.get("Namespace", "default"), 60, "the default namespace")
-        for name, (content, _) in AMBIGUOUS_IPS.items():
-            assert re.search("leading 0s|IPv4-mapped|beyond the prefix length", apply(content)[1]), name
-        for name in "lenient_ips", "source_range_annotation", "empty_source_range_annotation", "overridden_source_range_annotation":
-            assert apply(ACCEPTED[name].partition("---\n")[2])[0] == 0, name
-
-
-def test_an_update_may_keep_an_ambiguous_ip(lab):
-    """The strict validation skips the values that are stored already."""
-    if lab.cluster.control_plane.version >= (1, 36):
-        pytest.skip("this API server cannot store such a value")
-
-    def web(ips):
-        service = yaml.safe_load(with_ranges("192.0.2.7/24", service_with(f"externalIPs: [{ips}]")))
-        service["metadata"]["namespace"] = lab.namespace
-        return service
-
-    lab.cluster.apply(web("198.051.100.1"))
-    for ips, status in ("198.051.100.1, 198.51.100.2", 0), ("198.051.100.2", 1):
-        done = plugin(lab, "plan", "--cluster", "-", stdin=stream(web(ips)))
-        assert done.returncode == status, done.stdout + done.stderr
 
 
 def peer(name, address):

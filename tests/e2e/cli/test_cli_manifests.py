@@ -10,7 +10,7 @@ import yaml
 
 from tests.cluster.images import build_directory
 from tests.cluster.real import assets_directory
-from tests.e2e.cli.manifest_cases import ACCEPTED, AMBIGUOUS_IPS, BOTH, POOL, REJECTED, SERVICE, as_list, save
+from tests.e2e.cli.manifest_cases import ACCEPTED, BOTH, POOL, REJECTED, SERVICE, VERSION_DEPENDENT, as_list, save
 from tests.e2e.cli.plugin import PROGRAM, node, obj, pool, run, service, stream
 from tests.support import sanitizers
 
@@ -57,11 +57,11 @@ def test_rejected_files(tmp_path, command, name):
     assert status == expected and message in out + err, out + err
 
 
-@pytest.mark.parametrize("name", AMBIGUOUS_IPS)
-def test_ambiguous_ips(name):
-    content, message = AMBIGUOUS_IPS[name]
-    status, out, err = run("validate", "-", stdin=content)
-    assert status == 1 and message in out, out + err
+@both_commands
+@pytest.mark.parametrize("name", VERSION_DEPENDENT)
+def test_service_that_some_version_accepts(command, name):
+    status, out, err = run(command, "-", stdin=f"{POOL}---\n{VERSION_DEPENDENT[name]}")
+    assert status == 0, out + err
 
 
 @pytest.mark.parametrize("content", [f"{POOL}...\n{SERVICE}", "# two objects\n" + as_list() + "\n\n\n\n\n" + as_list()], ids=["yaml", "json"])
