@@ -55,21 +55,51 @@
 {{- end }}
 {{- end }}
 
+{{- /* What the advertisement .spec selects among the names .pools, as a JSON list. A pool selector stands for itself, and "*" for any. */ -}}
+{{- define "metallb.advertisedPools" -}}
+{{- $selected := list }}
+{{- range .spec.ipAddressPools }}{{ if has . $.pools }}{{ $selected = append $selected . }}{{ end }}{{ end }}
+{{- range .spec.ipAddressPoolSelectors }}{{ $selected = append $selected (toJson .) }}{{ end }}
+{{- if not (or .spec.ipAddressPools .spec.ipAddressPoolSelectors) }}{{ $selected = append .pools "*" }}{{ end }}
+{{- toJson $selected }}
+{{- end }}
+
+{{- /* "true" if the advertisement .name of .live selects one of the names .pools, and no entry of .kept begins to select that pool instead. */ -}}
+{{- define "metallb.lacksSuccessor" -}}
+{{- $gained := list }}
+{{- range $name, $spec := .kept }}
+{{- $before := list }}
+{{- if hasKey $.live $name }}{{ $before = include "metallb.advertisedPools" (dict "spec" (dig $name "spec" dict $.live) "pools" $.pools) | fromJsonArray }}{{ end }}
+{{- range include "metallb.advertisedPools" (dict "spec" $spec "pools" $.pools) | fromJsonArray }}
+{{- if not (has . $before) }}{{ $gained = append $gained . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- range include "metallb.advertisedPools" (dict "spec" (dig .name "spec" dict .live) "pools" .pools) | fromJsonArray }}
+{{- if not (or (eq . "*") (has . $gained) (and (hasPrefix "{" .) (has "*" $gained))) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /*
-The error for values that omit a pool with assigned IPs, or the release's last resource of a kind, while IPs are assigned.
+The error for values that omit a pool with assigned IPs, an advertisement of such a pool, or the release's last resource of a kind, while IPs are assigned.
 Helm drops the previous values as soon as a command has --set or --values, unless a flag says otherwise.
 */ -}}
 {{- define "metallb.omissionError" -}}
 {{- $configuration := include "metallb.configuration" . | fromJson }}
 {{- $pools := include "metallb.liveObjects" (dict "root" . "key" "ipAddressPools") | fromJson }}
-{{- $omitted := list }}{{ $deleted := list }}
+{{- $used := list }}{{ $omitted := list }}{{ $deleted := list }}
+{{- range $name, $pool := $pools }}
+{{- if or (not $pool.status) $pool.status.assignedIPv4 $pool.status.assignedIPv6 }}{{ $used = append $used $name }}{{ end }}
+{{- end }}
 {{- /* The webhook denies the deletion of a resource in use, so each kind precedes those that it refers to. */}}
 {{- range $key := list "l2Advertisements" "bgpAdvertisements" "bgpPeers" "ipAddressPools" "bfdProfiles" "communities" }}
 {{- $kept := get $configuration $key | default dict }}
 {{- range $name := include "metallb.prunedNames" (dict "root" $ "key" $key) | fromJsonArray }}
-{{- $status := dig $name "status" dict $pools }}
-{{- $isUsedPool := and (eq $key "ipAddressPools") (or (not $status) $status.assignedIPv4 $status.assignedIPv6) }}
-{{- if or (not $kept) (and $isUsedPool (not (hasKey $kept $name))) }}
+{{- $isUsed := and (eq $key "ipAddressPools") (has $name $used) }}
+{{- if and (hasSuffix "Advertisements" $key) (not (hasKey $kept $name)) }}
+{{- $live := include "metallb.liveObjects" (dict "root" $ "key" $key) | fromJson }}
+{{- $isUsed = include "metallb.lacksSuccessor" (dict "name" $name "live" $live "kept" $kept "pools" $used) }}
+{{- end }}
+{{- if or (not $kept) (and $isUsed (not (hasKey $kept $name))) }}
 {{- $omitted = append $omitted (print $key "." $name) }}
 {{- $deleted = append $deleted (printf "%s.metallb.io/%s" (lower $key) $name) }}
 {{- end }}
@@ -81,6 +111,8 @@ To keep the release's values, add your --set and --values options to this comman
   helm upgrade {{ .Release.Name }} "$CHART" --namespace {{ .Release.Namespace }} --reset-then-reuse-values
 To delete the resources on purpose, which can take VIPs down, run this command before the upgrade:
   kubectl -n {{ .Release.Namespace }} delete {{ join " " $deleted }}
+To keep the resources, and manage them with kubectl from now on, run this command instead:
+  kubectl -n {{ .Release.Namespace }} annotate {{ join " " $deleted }} helm.sh/resource-policy=keep
 {{- end }}
 {{- end }}
 

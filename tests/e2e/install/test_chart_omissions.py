@@ -43,7 +43,7 @@ def test_set_after_getting_started(cluster, helm):
         error = shell(cluster, f"! {forgetful}")
         assert "no l2Advertisements.local, ipAddressPools.local, so" in error and release.run("history metallb") == history
         second = "--set 'ipAddressPools.second.addresses={192.0.2.8/29}' --set 'l2Advertisements.second.ipAddressPools={second}'"
-        assert "no ipAddressPools.local, so" in shell(cluster, f"! {forgetful} {second}")
+        assert "no l2Advertisements.local, ipAddressPools.local, so" in shell(cluster, f"! {forgetful} {second}")
         shell(cluster, f"{command(advice(error, 'helm'))} {change} --wait")
         assert release.objects() == objects and "logLevel: debug" in release.run("get values metallb")
     shell(cluster, advice(error, "kubectl"))
@@ -110,6 +110,27 @@ def test_one_of_several_pools(release):
     shell(release.cluster, advice(error, "kubectl"))
     release.apply(rest)
     assert release.objects() == ["ipaddresspool/lan", "l2advertisement/lan"]
+
+
+@chart.both_helms
+def test_one_of_several_advertisements(release):
+    def values(key, **advertisements):
+        pools = layer2(lan=["192.0.2.1"], dmz=["192.0.2.2"], unused=["192.0.2.3"])["ipAddressPools"]
+        return QUIET | {"ipAddressPools": pools, key: {"lan": {"ipAddressPools": ["lan"]}} | advertisements}
+
+    dmz, unused, labeled = {"ipAddressPools": ["dmz"]}, {"ipAddressPools": ["unused"]}, {"ipAddressPoolSelectors": [{"matchLabels": {"a": "b"}}]}
+    for key in "l2Advertisements", "bgpAdvertisements":
+        release.apply(values(key, dmz=dmz, unused=unused, labeled=labeled, every={}))
+        for name, count in {"lan": 1, "dmz": 1, "unused": 0}.items():
+            report(release, name, count)
+        assert f"have no {key}.dmz, {key}.every, {key}.labeled, so" in release.error_of(values(key, a=unused, b=unused, c=unused, d=unused))
+        release.apply(values(key, dmz2=dmz, labeled2=labeled, every2={}))
+        release.apply(values(key, lan={"ipAddressPools": ["lan", "dmz"]}, labeled2=labeled, every2={}))
+        shell(release.cluster, advice(release.error_of(QUIET), r"kubectl .* annotate"))
+        objects = release.objects()
+        release.apply(QUIET)
+        assert release.objects() == objects
+        release.cluster.kubectl("-n", SYSTEM, "delete", KINDS, "--all")
 
 
 @chart.both_helms
