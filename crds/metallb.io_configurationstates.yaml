@@ -193,12 +193,12 @@ spec:
                     items:
                       type: string
                   announcedVIPs:
-                    description: Provisional VIPs that the node announces, for the operator to confirm.
+                    description: Provisional or declined IPs that the node has found usable, for the operator to confirm.
                     type: array
                     items:
                       type: string
                   declinedVIPs:
-                    description: Provisional VIPs that another host uses, for the operator to replace.
+                    description: IPs that another host or a program on a node uses, for the operator to avoid or replace.
                     type: array
                     items:
                       type: string

@@ -215,6 +215,13 @@ void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out);
 
+/*
+ * Returns only what the advertisements of `pool` say about the IP, whether or not the Service has
+ * that IP or an endpoint: `advs`, `yield_on_conflict` and the interfaces of the node `self`.
+ */
+struct announce_l2_ip announce_l2_match(const struct service *svc, const struct config_pool *pool,
+					const struct ip *ip, const char *self, struct arena *a);
+
 /* Reports whether this node replies to ARP or NDP requests for the VIP. */
 static inline bool announce_l2_responds(const struct announce_l2_ip *ip)
 {

@@ -36,8 +36,9 @@ struct config_state;
 #define VIP_REASON_NO_INTERFACE     "NoInterface"
 /* The fix for VIP_REASON_ADDRESS_IN_USE, in the Service's Event and in the plugin's output. */
 #define VIP_FIX_ADDRESS_IN_USE                                                                     \
-	"remove the IP from the conflicting host, or request another free IP; to announce "        \
-	"it anyway, set spec.conflictPolicy of the L2Advertisement to Warn"
+	"give the Service another IP by extending the pool or requesting one, or remove the IP "   \
+	"from the conflicting host; to announce it anyway, set spec.conflictPolicy of the "        \
+	"L2Advertisement to Warn"
 
 enum dataplane_feature {
 	DATAPLANE_FEATURE_BASE,

@@ -29,6 +29,13 @@ const struct api_condition *service_find_condition(const struct service *svc, co
 	return NULL;
 }
 
+const char *service_condition_message(const struct service *svc, const char *type)
+{
+	const struct api_condition *c = svc ? service_find_condition(svc, type) : NULL;
+
+	return c ? c->message : "";
+}
+
 bool condition_next_ip(const char **rest, struct ip *out)
 {
 	if (!ip_parse_n(*rest, strcspn(*rest, " ,;"), out))
@@ -38,13 +45,16 @@ bool condition_next_ip(const char **rest, struct ip *out)
 	return true;
 }
 
-bool service_is_provisional(const struct service *svc, const struct ip *ip)
+bool condition_lists_ip(const char *message, const struct ip *ip)
 {
-	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_PROVISIONAL);
-	struct ip listed;
-
-	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &listed);)
+	for (struct ip listed; condition_next_ip(&message, &listed);)
 		if (ip_eq(&listed, ip))
 			return true;
 	return false;
+}
+
+bool service_is_provisional(const struct service *svc, const struct ip *ip)
+{
+	return condition_lists_ip(service_condition_message(svc, SERVICE_CONDITION_PROVISIONAL),
+				  ip);
 }

@@ -39,6 +39,8 @@ struct alloc_constraints {
 	enum alloc_policy policy;
 	bool v6_first;    /* prefer IPv6 when falling back to one family */
 	const char *pool; /* the required pool; "" = any */
+	/* If no pool has another IP, take a declined one (NETWORK_HOST). */
+	bool takes_declined;
 };
 
 struct alloc_ips {
@@ -118,6 +120,9 @@ const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 /* Allocates exactly these IPs to svc, replacing its previous allocation. */
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_source source, struct err *err);
+/* Like allocator_assign(), without checks: for IPs in a pool that svc had or may have. */
+void allocator_commit(struct allocator *a, const struct alloc_service *svc,
+		      const struct alloc_ips *ips);
 /* Selects and allocates IPs for svc. *out lists IPv4 before IPv6. */
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 			const struct alloc_constraints *constraints, struct alloc_ips *out,
@@ -161,6 +166,12 @@ bool allocator_is_unsettled(const struct allocator *a, const char *key, const st
  */
 bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
 			  const struct alloc_constraints *constraints, const struct ip *ip);
+/*
+ * Iterates over the declined IPs that the pools and the other Services let svc have, in ascending
+ * order. Set *pos to 0 first. Returns NULL at the end.
+ */
+const struct ip *allocator_next_declined(const struct allocator *a, const struct alloc_service *svc,
+					 const struct alloc_constraints *constraints, size_t *pos);
 /*
  * Returns whether the configuration lets svc keep ip, regardless of other Services. `pool` is the
  * required pool; "" = any.

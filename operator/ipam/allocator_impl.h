@@ -64,7 +64,7 @@ struct allocator {
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
 	struct table ns_lists;     /* owns the values of `by_ns`, which namespaces can share */
 	struct network_ips network;
-	struct network_ips unusable; /* the part of `network` in pools that is never chosen */
+	struct network_ips unusable; /* the part of `network` in pools that is no normal choice */
 	struct table allocations;    /* key -> allocation */
 	struct table addresses;      /* bytes of struct ip -> address */
 	struct table sharing_groups; /* sharing key -> sharing_group */
@@ -98,9 +98,6 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 /* Returns false, with the reason in err, if an allocation or claim keeps svc from using ip. */
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
 			     const struct ip *ip, enum alloc_source source, struct err *err);
-/* Records an allocation that the caller has validated, replacing the Service's previous one. */
-void allocator_commit(struct allocator *a, const struct alloc_service *svc,
-		      const struct alloc_ips *ips);
 /*
  * Appends the pool's IPs of one family that are free, but are in a->unusable. They are in the order
  * of spec.addresses.

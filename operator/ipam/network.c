@@ -47,10 +47,9 @@ void network_ips_add_report(struct network_ips *list, const struct configuration
 
 void network_ips_add_declined(struct network_ips *list, const struct service *svc)
 {
-	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_DECLINED);
-	struct ip ip;
+	const char *rest = service_condition_message(svc, SERVICE_CONDITION_DECLINED);
 
-	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
+	for (struct ip ip; condition_next_ip(&rest, &ip);)
 		network_ips_add(list, &ip, NETWORK_HOST, NULL);
 }
 

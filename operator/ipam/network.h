@@ -13,7 +13,7 @@
 
 /* If an IP has several roles, the highest applies. */
 enum network_role {
-	NETWORK_HOST,    /* Another host has replied for the IP. */
+	NETWORK_HOST,    /* Declined: a host or a program on a node uses the IP, or did. */
 	NETWORK_ANYCAST, /* of an IPv6 subnet's routers (RFC 4291, section 2.6.1) */
 	NETWORK_BROADCAST,
 	NETWORK_GATEWAY,

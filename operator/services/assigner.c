@@ -32,7 +32,7 @@ struct assigner *assigner_free(struct assigner *as)
 		free(e->value);
 	}
 	table_fini(&as->pending);
-	network_ips_fini(&as->announced);
+	network_ips_fini(&as->usable);
 	free(as);
 	return NULL;
 }
@@ -52,25 +52,40 @@ void assigner_set_config(struct assigner *as, const struct config *cfg)
 
 void assigner_set_network(struct assigner *as, struct network_ips *ips)
 {
+	size_t n = 0;
+
+	for (size_t i = 0; i < ips->n; i++)
+		if (ips->items[i].role != NETWORK_HOST ||
+		    !network_ips_find(&as->usable, &ips->items[i].ip))
+			ips->items[n++] = ips->items[i];
+	ips->n = n;
 	as->recheck |= allocator_set_network(as->alloc, ips);
 }
 
-void assigner_set_announced(struct assigner *as, struct network_ips *ips)
+void assigner_set_usable(struct assigner *as, struct network_ips *ips)
 {
-	network_ips_fini(&as->announced);
+	network_ips_fini(&as->usable);
 	network_ips_sort(ips);
-	as->announced = *ips;
+	as->usable = *ips;
 	*ips = (struct network_ips){};
+}
+
+void assigner_expect_reports(struct assigner *as, bool expected)
+{
+	as->expects_reports = expected;
 }
 
 bool assigner_has_news(const struct assigner *as, const struct service *svc)
 {
-	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_PROVISIONAL);
+	const char *provisional = service_condition_message(svc, SERVICE_CONDITION_PROVISIONAL);
+	const char *declined = service_condition_message(svc, SERVICE_CONDITION_DECLINED);
 	struct ip ip;
 
-	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
-		if (network_ips_find(&as->announced, &ip) ||
-		    allocator_find_network_ip(as->alloc, &ip))
+	while (condition_next_ip(&provisional, &ip))
+		if (network_ips_find(&as->usable, &ip) || allocator_find_network_ip(as->alloc, &ip))
+			return true;
+	while (condition_next_ip(&declined, &ip))
+		if (network_ips_find(&as->usable, &ip))
 			return true;
 	return false;
 }
@@ -427,6 +442,7 @@ static void pass_init(struct assigner_pass *p, struct arena *a)
 	p->constraints.v6_first =
 		svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
 	p->constraints.pool = request_annotation(svc, ANNOTATION_POOL);
+	p->constraints.takes_declined = true;
 	p->request_ok = request_ips(svc, &p->request, &p->request_error);
 	p->families_known = request_families(svc, p->constraints.fam, &p->families_error);
 	p->status_ok = read_status(svc, &p->status, &p->status_error);
@@ -518,6 +534,7 @@ void assigner_reconcile(struct assigner *as, const struct service *svc, usec_t w
 	bool awaits_restore = pass_protect(&p, &before);
 
 	pass_store_provisional(&p);
+	pass_store_backup(&p);
 	if (request_has_deprecated(svc) && assigner_patch(svc, out, false, wall, NULL))
 		pass_event(&p, true, ASSIGNER_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX

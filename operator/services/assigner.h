@@ -129,11 +129,16 @@ void assigner_resync(struct assigner *as, const struct service **services, size_
  * as soon as a Service changes, and reconcile the Service afterward.
  */
 void assigner_observe(struct assigner *as, const struct service *svc, usec_t wall);
-/* Sets the IPs of the nodes' network, and takes over *ips; see allocator_set_network(). */
+/* Sets the IPs that speakers have found usable, and takes over *ips. Their roles are ignored. */
+void assigner_set_usable(struct assigner *as, struct network_ips *ips);
+/*
+ * Sets the IPs of the nodes' network, and takes over *ips; see allocator_set_network(). An IP that
+ * is usable by then does not count as declined.
+ */
 void assigner_set_network(struct assigner *as, struct network_ips *ips);
-/* Sets the provisional IPs that nodes announce, and takes over *ips. Their roles are ignored. */
-void assigner_set_announced(struct assigner *as, struct network_ips *ips);
-/* Returns whether the last two calls say something about a provisional IP of svc. */
+/* Sets whether speakers can settle an IP. If so, a backup omits the provisional IPs. */
+void assigner_expect_reports(struct assigner *as, bool expected);
+/* Returns whether the network or the usable IPs affect a provisional or declined IP of svc. */
 bool assigner_has_news(const struct assigner *as, const struct service *svc);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
 void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n);

@@ -12,9 +12,10 @@
 struct assigner {
 	const char *lb_class;
 	struct allocator *alloc;
-	struct table pending;         /* key -> struct pending_events */
-	const struct config *cfg;     /* borrowed; may be NULL */
-	struct network_ips announced; /* sorted; see assigner_set_announced() */
+	struct table pending;      /* key -> struct pending_events */
+	const struct config *cfg;  /* borrowed; may be NULL */
+	struct network_ips usable; /* sorted; see assigner_set_usable() */
+	bool expects_reports;      /* see assigner_expect_reports() */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
 };
@@ -38,7 +39,8 @@ struct assigner_pass {
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
-	usec_t final_at; /* when the current IPs become the preferred history entry; 0 = never */
+	usec_t final_at;   /* when the current IPs become the preferred history entry; 0 = never */
+	size_t n_declined; /* IPs in out->declined */
 	bool status_ok;
 	bool duplicate; /* an IP in the status is valid, but another Service owns it */
 	bool request_ok, families_known, partial;
@@ -119,7 +121,7 @@ void pass_report_conflicts(struct assigner_pass *p, const struct alloc_ips *allo
 
 /* ---- provisional.c ---- */
 
-/* Carries the Declined condition over to the result, unless it has expired. */
+/* Carries the Declined condition over to the result, without the expired or usable IPs. */
 void pass_load_declined(struct assigner_pass *p);
 /*
  * Takes one provisional IP that has turned out to be unusable out of p->current. Returns true if
@@ -161,7 +163,9 @@ bool pass_restore(struct assigner_pass *p);
  * pass_store_history().
  */
 void pass_store_since(struct assigner_pass *p);
-/* Adds the resulting IPs to the history and sets p->out->history and p->out->last_ips. */
+/* Adds the resulting IPs to the history and sets p->out->history. */
 void pass_store_history(struct assigner_pass *p);
+/* Sets p->out->last_ips. Call this after pass_store_provisional(). */
+void pass_store_backup(struct assigner_pass *p);
 
 #endif

@@ -52,7 +52,7 @@ static void append(struct network_ips *out, const struct network_ips *list)
 }
 
 void network_reports_collect(struct network_reports *reports, const struct cache *cache,
-			     struct network_ips *ips, struct network_ips *announced)
+			     struct network_ips *ips, struct network_ips *usable)
 {
 	table_for_each (&reports->by_state, e) {
 		const struct network_report *report = e->value;
@@ -63,7 +63,7 @@ void network_reports_collect(struct network_reports *reports, const struct cache
 			continue;
 		}
 		append(ips, &report->ips);
-		append(announced, &report->announced);
+		append(usable, &report->announced);
 	}
 }
 

@@ -24,10 +24,10 @@ bool network_reports_update(struct network_reports *reports, const char *key,
 			    const struct configuration_state *state);
 /*
  * Drops the reports of deleted Nodes. Of the others, appends the IPs with a role to `ips`, and the
- * provisional VIPs that work to `announced`.
+ * IPs that can be VIPs to `usable`.
  */
 void network_reports_collect(struct network_reports *reports, const struct cache *cache,
-			     struct network_ips *ips, struct network_ips *announced);
+			     struct network_ips *ips, struct network_ips *usable);
 void network_reports_fini(struct network_reports *reports);
 
 #endif

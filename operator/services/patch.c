@@ -47,6 +47,18 @@ static bool annotation_differs(const struct service *svc, const char *key, const
 	return current && wanted ? strcmp(current, wanted) != 0 : current || wanted;
 }
 
+/* An earlier version, or this one before the first speaker started, may have recorded such an IP.
+ */
+static bool backup_is_unproven(const struct service *svc, const struct assigner_result *r)
+{
+	struct alloc_ips stored = r->provisional ? request_last_ips(svc) : (struct alloc_ips){};
+
+	for (size_t i = 0; i < stored.n; i++)
+		if (condition_lists_ip(r->provisional, &stored.ip[i]))
+			return annotation_differs(svc, ANNOTATION_LAST_IPS, r->last_ips);
+	return false;
+}
+
 bool assigner_message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
@@ -241,11 +253,12 @@ bool assigner_patch(const struct service *svc, const struct assigner_result *r, 
 		    usec_t wall, struct buf *out)
 {
 	bool ingress = r->managed && !r->keep_ips && ingress_differs(svc, r);
-	bool pool = r->managed && !r->keep_ips &&
-		    annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool);
+	bool annotation = r->managed && !r->keep_ips &&
+			  (annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool) ||
+			   backup_is_unproven(svc, r));
 	bool condition = conditions && assigner_conditions_differ(svc, r);
 
-	if (!ingress && !pool && !condition)
+	if (!ingress && !annotation && !condition)
 		return false;
 	if (!out)
 		return true;

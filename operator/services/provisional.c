@@ -4,53 +4,63 @@
  * server does after a decline (RFC 2131, section 4.3.3).
  *
  * The write that assigns such an IP lists it in the Provisional condition, and a speaker's report
- * that it announces the IP removes it from there. Only the operator writes that condition, so no
- * report can take away an IP that was requested, adopted, restored or announced.
+ * that the IP is usable removes it from there. Only the operator writes that condition, so no
+ * report can take away an IP that was requested, adopted, restored or settled.
+ *
+ * A Service that lacks an IP can get a declined one, but no Service moves from one declined IP to
+ * another, so IPs never circulate. It lists them in its Declined condition instead, which the
+ * speakers probe for as long as the Service has a provisional IP.
  */
-#include <assert.h>
-
 #include "metallb/xalloc.h"
 #include "operator/services/assigner_impl.h"
 
-#define HOUR (3600 * USEC_PER_SEC)
-/* Later, DNS may point to the IP, or it may work without an announcement, as by a static route. */
-#define REPLACE_WITHIN HOUR
-/* Outlasts REPLACE_WITHIN, so that a search which has reached DECLINED_MAX does not start again. */
-#define DECLINED_TTL (2 * HOUR)
-#define DECLINED_MAX 64
+#define DECLINED_TTL (2 * 3600 * USEC_PER_SEC)
+#define DECLINED_MAX 64                 /* ends a search, such as behind an undetected proxy */
+#define AWAITED_MAX  (DECLINED_MAX / 2) /* leaves room for a later search */
+
+/* A node IP is in use on purpose. */
+static bool is_provisional(const struct assigner_pass *p, const struct ip *ip)
+{
+	return p->request.n == 0 && service_is_provisional(p->svc, ip) &&
+	       !network_ips_find(&p->as->usable, ip) && !allocator_node_of(p->as->alloc, ip);
+}
+
+static void declined_add(struct assigner_pass *p, const struct ip *ip)
+{
+	const char *list = p->out->declined;
+	char text[IP_STR_MAX];
+
+	if (list && condition_lists_ip(list, ip))
+		return;
+	p->out->declined = arena_printf(p->out->arena, "%s%s%s", list ?: "", list ? ", " : "",
+					ip_format(ip, text));
+	p->n_declined++;
+}
 
 void pass_load_declined(struct assigner_pass *p)
 {
 	const struct api_condition *c = service_find_condition(p->svc, SERVICE_CONDITION_DECLINED);
+	bool is_searching = false;
+	struct ip ip;
 
-	if (!c || p->wall >= c->last_transition + DECLINED_TTL)
+	for (size_t i = 0; i < p->status.n; i++)
+		is_searching |= is_provisional(p, &p->status.ip[i]);
+	if (!c || (!is_searching && p->wall >= c->last_transition + DECLINED_TTL))
 		return;
-	p->out->declined = arena_strdup(p->out->arena, c->message);
-	p->out->expires = c->last_transition + DECLINED_TTL;
-}
-
-static bool is_provisional(const struct assigner_pass *p, const struct ip *ip)
-{
-	return p->request.n == 0 && service_is_provisional(p->svc, ip) &&
-	       !network_ips_find(&p->as->announced, ip);
-}
-
-static bool may_decline(const struct assigner_pass *p)
-{
-	const char *rest = p->out->declined ?: "";
-	size_t n = 0;
-
-	for (struct ip ip; condition_next_ip(&rest, &ip);)
-		n++;
-	return n < DECLINED_MAX && p->wall < p->requester.since + REPLACE_WITHIN;
+	for (const char *rest = c->message; condition_next_ip(&rest, &ip);)
+		if (!network_ips_find(&p->as->usable, &ip) && p->n_declined < DECLINED_MAX)
+			declined_add(p, &ip);
+	if (!is_searching)
+		p->out->expires = c->last_transition + DECLINED_TTL;
 }
 
 /* Allocates `ips` instead of p->current, of which they are all or part. */
 static void keep(struct assigner_pass *p, const struct alloc_ips *ips)
 {
-	allocator_release(p->as->alloc, p->requester.key);
-	if (ips->n > 0 && !allocator_assign(p->as->alloc, &p->requester, ips, ALLOC_CURRENT, NULL))
-		assert(0 && "this pass has just confirmed these IPs");
+	if (ips->n > 0)
+		allocator_commit(p->as->alloc, &p->requester, ips);
+	else
+		allocator_release(p->as->alloc, p->requester.key);
 	p->current = *ips;
 }
 
@@ -61,12 +71,15 @@ static void keep(struct assigner_pass *p, const struct alloc_ips *ips)
 static bool replace(struct assigner_pass *p, const struct network_ip *bad)
 {
 	struct allocator *a = p->as->alloc;
+	struct alloc_constraints constraints = p->constraints;
 	const struct alloc_ips before = p->current;
-	const struct alloc_ips rest = {{before.ip[ip_eq(&before.ip[0], &bad->ip)]}, before.n - 1};
+	const struct alloc_ips rest = {{before.ip[ip_eq(&before.ip[0], &bad->ip) ? 1 : 0]},
+				       before.n - 1};
 
+	constraints.takes_declined = bad->role != NETWORK_HOST;
 	keep(p, &rest);
-	if ((rest.n > 0 ? allocator_add_family
-			: allocator_allocate)(a, &p->requester, &p->constraints, &p->current, NULL))
+	if ((rest.n > 0 ? allocator_add_family : allocator_allocate)(a, &p->requester, &constraints,
+								     &p->current, NULL))
 		return true;
 	if (bad->role != NETWORK_HOST && (rest.n == 0 || pass_fits_families(p, &rest)))
 		return true;
@@ -74,11 +87,22 @@ static bool replace(struct assigner_pass *p, const struct network_ip *bad)
 	return false;
 }
 
+/* Has the speakers probe the declined IPs that could replace `bad`. */
+static void await_replacement(struct assigner_pass *p, const struct ip *bad)
+{
+	const struct ip *ip;
+
+	p->awaits_replacement = true;
+	for (size_t pos = 0;
+	     p->n_declined < AWAITED_MAX &&
+	     (ip = allocator_next_declined(p->as->alloc, &p->requester, &p->constraints, &pos));)
+		if (ip->family == bad->family && !ip_eq(ip, bad))
+			declined_add(p, ip);
+}
+
 static void report(struct assigner_pass *p, const struct network_ip *bad)
 {
 	_cleanup_(buf_fini) struct buf text = {};
-	const char *declined = p->out->declined;
-	char ip[IP_STR_MAX];
 
 	network_ip_describe(bad, &text);
 	buf_add_str(&text, p->current.n ? "; the Service now has " : "; no other IP is free");
@@ -86,8 +110,7 @@ static void report(struct assigner_pass *p, const struct network_ip *bad)
 	pass_event(p, true, ASSIGNER_IP_DECLINED, "%s", buf_str(&text));
 	/* The speakers keep reporting the other roles. */
 	if (bad->role == NETWORK_HOST)
-		p->out->declined = arena_printf(p->out->arena, "%s%s%s", declined ?: "",
-						declined ? ", " : "", ip_format(&bad->ip, ip));
+		declined_add(p, &bad->ip);
 }
 
 bool pass_decline(struct assigner_pass *p)
@@ -98,10 +121,10 @@ bool pass_decline(struct assigner_pass *p)
 	for (const struct ip *ip = before.ip; ip < before.ip + before.n; ip++) {
 		const struct network_ip *bad = allocator_find_network_ip(p->as->alloc, ip);
 
-		if (!bad || bad->role == NETWORK_NODE || !is_provisional(p, ip) || !may_decline(p))
+		if (!bad || !is_provisional(p, ip) || p->n_declined == DECLINED_MAX)
 			continue;
 		if (!replace(p, bad)) {
-			p->awaits_replacement = true;
+			await_replacement(p, ip);
 			continue;
 		}
 		report(p, bad);
@@ -128,21 +151,19 @@ void pass_note_chosen(struct assigner_pass *p)
 {
 	for (const struct ip *ip = p->out->ips.ip; ip < p->out->ips.ip + p->out->ips.n; ip++)
 		if (p->request.n == 0 && !alloc_ips_contain(&p->status, ip) &&
-		    (p->replaced || !is_in_history(p, ip)))
+		    !allocator_node_of(p->as->alloc, ip) && (p->replaced || !is_in_history(p, ip)))
 			p->chosen.ip[p->chosen.n++] = *ip;
 }
 
 void pass_store_provisional(struct assigner_pass *p)
 {
-	const struct api_condition *c =
-		service_find_condition(p->svc, SERVICE_CONDITION_PROVISIONAL);
+	const char *rest = service_condition_message(p->svc, SERVICE_CONDITION_PROVISIONAL);
 	const struct alloc_ips *ips = p->out->keep_ips ? &p->status : &p->out->ips;
 	_cleanup_(buf_fini) struct buf text = {};
 	char item[IP_STR_MAX];
-	struct ip ip;
 
 	/* An IP that an edit has taken away is still provisional when an undo restores it. */
-	for (const char *rest = c ? c->message : ""; condition_next_ip(&rest, &ip);)
+	for (struct ip ip; condition_next_ip(&rest, &ip);)
 		if (!alloc_ips_contain(&p->chosen, &ip) &&
 		    (alloc_ips_contain(ips, &ip) ? is_provisional(p, &ip) : is_in_history(p, &ip)))
 			buf_printf(&text, "%s%s", text.len ? ", " : "", ip_format(&ip, item));

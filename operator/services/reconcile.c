@@ -133,20 +133,14 @@ static bool is_foreign_removal(const struct reconcile *r, const char *key,
 	return false;
 }
 
-static const char *declined_ips(const struct service *svc)
-{
-	const struct api_condition *c =
-		svc ? service_find_condition(svc, SERVICE_CONDITION_DECLINED) : NULL;
-
-	return c ? c->message : "";
-}
-
 static void service_changed(struct reconcile *r, const char *key, const struct service *before,
 			    const struct service *after, usec_t wall)
 {
 	if (!r->adopted)
 		return;
-	r->network_dirty |= strcmp(declined_ips(before), declined_ips(after)) != 0;
+	r->network_dirty |=
+		strcmp(service_condition_message(before, SERVICE_CONDITION_DECLINED),
+		       service_condition_message(after, SERVICE_CONDITION_DECLINED)) != 0;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
 		assigner_release(r->ctx.assigner, key);
 		writes_forget(r->writes, key);
@@ -270,7 +264,7 @@ static void apply_network(struct reconcile *r)
 {
 	const struct kube_store *nodes = cache_store(r->ctx.cache, API_NODE);
 	const struct kube_store *services = cache_store(r->ctx.cache, API_SERVICE);
-	struct network_ips ips = {}, announced = {};
+	struct network_ips ips = {}, usable = {};
 	const struct service *svc;
 	const struct node *node;
 	const char *key;
@@ -280,9 +274,9 @@ static void apply_network(struct reconcile *r)
 		network_ips_add_node(&ips, node);
 	for (size_t pos = 0; (svc = kube_store_next(services, &pos, NULL));)
 		network_ips_add_declined(&ips, svc);
-	network_reports_collect(&r->reports, r->ctx.cache, &ips, &announced);
+	network_reports_collect(&r->reports, r->ctx.cache, &ips, &usable);
+	assigner_set_usable(r->ctx.assigner, &usable);
 	assigner_set_network(r->ctx.assigner, &ips);
-	assigner_set_announced(r->ctx.assigner, &announced);
 	/* The first configuration enqueues all Services, in an order that matters. */
 	for (size_t pos = 0; r->loader.config && (svc = kube_store_next(services, &pos, &key));)
 		if (assigner_has_news(r->ctx.assigner, svc))
@@ -364,6 +358,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 
 	if (!svc)
 		return;
+	assigner_expect_reports(r->ctx.assigner, table_count(&r->reports.by_state) > 0 &&
+							 writes_have_conditions(r->writes));
 	assigner_reconcile(r->ctx.assigner, svc, wall, &result);
 	r->metrics.updates++;
 	if (result.failed)

@@ -12,7 +12,7 @@
  * A pool with autoAssign: false that takes over a freed range is no undo. A Service that has an IP
  * returns to such a pool only on request, or if an edit of that same pool took the IP away.
  *
- * Backups omit the status, so an annotation repeats the Service's IPs. The annotation starts the
+ * Backups omit the status, so an annotation repeats the settled IPs. The annotation starts the
  * history of a restored Service with an unverified entry, which can yield only IPs that automatic
  * allocation could have chosen.
  */
@@ -261,13 +261,18 @@ static bool restore_one(struct assigner_pass *p, size_t entry, const struct ip *
 	return true;
 }
 
-/* Calls restore_one() for each IP of a dual-stack entry until it succeeds. */
+/*
+ * Calls restore_one() for each IP of a dual-stack entry until it succeeds. A backup has only one of
+ * the IPs if the other was provisional.
+ */
 static bool restore_part(struct assigner_pass *p, size_t entry, enum alloc_source source)
 {
 	const struct alloc_ips *ips = &p->history.entries[entry];
 
-	return ips->n == 2 && (restore_one(p, entry, &ips->ip[0], source) ||
-			       restore_one(p, entry, &ips->ip[1], source));
+	if (ips->n == 1)
+		return source == ALLOC_BACKUP && restore_one(p, entry, &ips->ip[0], source);
+	return restore_one(p, entry, &ips->ip[0], source) ||
+	       restore_one(p, entry, &ips->ip[1], source);
 }
 
 static bool overlaps_status(const struct assigner_pass *p, const struct alloc_ips *ips)
@@ -380,19 +385,31 @@ static bool is_forfeited(const struct assigner_pass *p, size_t entry)
 	return was_tried || is_taken(p, ips);
 }
 
-/*
- * Returns the IPs to restore from a backup, or NULL: the Service's IPs or, if it has none, its
- * first history entry that no other Service has.
- */
-static const char *backup_text(const struct assigner_pass *p)
+/* Returns those of `ips` that a backup may have. A restored IP is announced despite a host. */
+static struct alloc_ips settled_of(const struct assigner_pass *p, const struct alloc_ips *ips)
+{
+	const char *unproven = p->as->expects_reports ? p->out->provisional : NULL;
+	struct alloc_ips settled = {};
+
+	for (size_t i = 0; i < ips->n; i++)
+		if (!unproven || !condition_lists_ip(unproven, &ips->ip[i]))
+			settled.ip[settled.n++] = ips->ip[i];
+	return settled;
+}
+
+/* A Service without a settled IP records its first history entry that no other Service has. */
+void pass_store_backup(struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
+	struct alloc_ips ips = settled_of(p, &p->out->ips);
 
-	alloc_ips_format(&p->out->ips, &text);
-	for (size_t i = 0; text.len == 0 && i < p->history.n; i++)
+	if (p->out->keep_ips)
+		return;
+	for (size_t i = 0; ips.n == 0 && i < p->history.n; i++)
 		if (!is_taken(p, &p->history.entries[i]))
-			alloc_ips_format(&p->history.entries[i], &text);
-	return text.len > 0 ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
+			ips = settled_of(p, &p->history.entries[i]);
+	alloc_ips_format(&ips, &text);
+	p->out->last_ips = ips.n > 0 ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
 }
 
 void pass_store_history(struct assigner_pass *p)
@@ -428,5 +445,4 @@ void pass_store_history(struct assigner_pass *p)
 		h->n = 0;
 	ip_history_format(h, &text);
 	p->out->history = arena_strdup(p->out->arena, buf_str(&text));
-	p->out->last_ips = backup_text(p);
 }

@@ -192,6 +192,11 @@ void writes_start(struct status_writes *w, const char *key, const struct service
 
 /* ---- responses ---- */
 
+bool writes_have_conditions(const struct status_writes *w)
+{
+	return w->conditions;
+}
+
 bool writes_find_condition(struct json_object *service)
 {
 	json_object *list = json_at(service, "status", "conditions");

@@ -32,5 +32,7 @@ bool writes_done(struct status_writes *w, const char *key, const struct kube_res
 
 /* Reports whether the Service has the Allocated or AllocationHistory condition. */
 bool writes_find_condition(struct json_object *service);
+/* Returns false once the API server has been seen to drop Service conditions. */
+bool writes_have_conditions(const struct status_writes *w);
 
 #endif

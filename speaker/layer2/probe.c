@@ -342,6 +342,17 @@ static enum kind claimant_kind(const struct claimant *c)
 	return c->nb ? c->nb->kind : c->kind;
 }
 
+/* Returns a node that replies because it has the IP, and not because of IPVS or proxy ARP. */
+static const struct claimant *node_claimant_find(const struct probe *probe)
+{
+	for (const struct claimant *c = probe->claimants; c < probe->claimants + probe->n_claimants;
+	     c++)
+		if (c->nb && c->nb->kind == NODE && !c->nb->replied[TEST_CLUSTER_IP] &&
+		    !is_proxy_arp(c->nb))
+			return c;
+	return NULL;
+}
+
 static bool needs_confirmation(const struct claimant *c)
 {
 	return c->evidence != CONFIRMED && claimant_kind(c) != ROUTER && claimant_kind(c) != NODE;
@@ -513,7 +524,8 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 		deadlines_set(&p->deadlines, &probe->task.deadline, probe->sent_at + CONFIRM_DELAY);
 		return;
 	}
-	struct link_peer peer = host ? host->peer : (struct link_peer){};
+	const struct claimant *sender = host ?: node_claimant_find(probe);
+	struct link_peer peer = sender ? sender->peer : (struct link_peer){};
 
 	ARRAY_GROW(p->results, p->n_results, p->cap_results);
 	p->results[p->n_results++] = (struct responder_probe){.ip = probe->ip,
@@ -522,6 +534,7 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 							      .replied = replied,
 							      .in_use = host != NULL,
 							      .ambiguous = host && !certain,
+							      .on_node = sender && !host,
 							      .mac = peer.mac,
 							      .ifindex = peer.ifindex};
 	table_del_n(&p->running, &probe->ip, sizeof(probe->ip));

@@ -3,7 +3,7 @@
  * Detects whether another host uses a VIP, with ARP probes (RFC 5227, section 2.1.1) or IPv6
  * duplicate address detection (RFC 4862, section 5.4). No I/O.
  *
- * Replies from proxy ARP routers and cluster nodes are not conflicts. A reply therefore triggers
+ * Replies from proxy ARP routers and cluster nodes are not from a host. A reply therefore triggers
  * further requests that classify the sender: a router also replies for unused IPs, and a node also
  * replies for its node IP or for a cluster IP. A proxy for only a few IPs is hard to distinguish
  * from a host that has them all, so such a result is marked as ambiguous.

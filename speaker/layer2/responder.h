@@ -204,7 +204,8 @@ struct responder_probe {
 	bool replied;    /* by any host, including nodes, proxy ARP routers and caches */
 	bool in_use;
 	bool ambiguous; /* The conflicting host may be a proxy for a few IPs, or a node. */
-	struct mac mac; /* the conflicting host, if `in_use` is set */
+	bool on_node;   /* A node replied that is no proxy, and does not reply for cluster IPs. */
+	struct mac mac; /* the conflicting host if `in_use` is set, or else that node */
 	unsigned ifindex;
 };
 /* Dequeues the result of a conflict probe. Returns false if there is none. */

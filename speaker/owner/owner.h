@@ -147,6 +147,8 @@ bool vip_is_outranked(const struct vip *v, const char *self);
 /* Encodes this node's claim. Returns its length, or 0 if there is none. */
 size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX]);
 
+/* Returns what is known about other hosts after a probe for them. */
+enum vip_usage vip_usage_after(enum vip_usage before, enum vip_probe_result result);
 /* Stores the result of the probe that vip_update() requested. Call vip_update() afterwards. */
 void vip_probe_finished(struct vip *v, enum vip_probe_result result, usec_t now);
 /* Notes an ARP or NDP announcement of the VIP, by which a MetalLB speaker confirms a takeover. */

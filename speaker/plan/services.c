@@ -276,7 +276,9 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			continue;
 		bool may_defer = state_of(s, key)->rehash.wait_until ? !advertised : !serving;
 
-		if (delivery_should_withdraw(&v))
+		if (provisional_withholds_routes(&v))
+			routes_withdraw(d, i, ANNOUNCE_PROBING_ADDRESS, a);
+		else if (delivery_should_withdraw(&v))
 			routes_withdraw(d, i, ANNOUNCE_NODE_UNHEALTHY, a);
 		else if (may_defer && delivery_should_defer(&v, advertised))
 			routes_withdraw(d, i, ANNOUNCE_NO_LOCAL_ENDPOINTS, a);
@@ -300,7 +302,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		table_del(&s->states, key);
 		serving_remove(s->ctx->serving, key);
 		apply_deletion(s, key);
-		provisional_update(s->ctx, key, NULL, &d);
+		provisional_update(s->ctx, key, &in, &d, now);
 		return;
 	}
 	bool serving = serving_update(s->ctx->serving, key, &in, &d, now);
@@ -320,7 +322,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	services_report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
 	services_report_announced(s, key, applied, ANNOUNCE_BGP, now);
 	services_report_pending(s, key, applied, now);
-	provisional_update(s->ctx, key, in.svc, &d);
+	provisional_update(s->ctx, key, &in, &d, now);
 	unannounced_update(&state_of(s, key)->unannounced, &report, now);
 }
 
@@ -380,7 +382,7 @@ struct services *services_free(struct services *s)
 	table_for_each (&s->ctx->decisions, e)
 		applied_decision_free(e->value);
 	table_fini(&s->ctx->decisions);
-	table_fini(&s->ctx->provisional);
+	provisional_fini(s->ctx);
 	free(s);
 	return NULL;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Property test of IP allocation. Random operations create, update and delete Services, edit their
- * status, restore them from a backup, change pools and node IPs, and restart the operator. After
- * each operation the system must converge and satisfy check_all(). In particular, a Service that
- * has an IP changes it only because that Service or a pool was edited.
+ * status, restore them from a backup, change pools and node IPs, decline or settle IPs, and restart
+ * the operator. After each operation the system must converge and satisfy check_all(). In
+ * particular, a Service changes a settled IP only because that Service or a pool was edited.
  *
  * Usage: allocator_sim [--steps N] [--seed N]
  *
@@ -53,7 +53,7 @@ struct slot {
 	struct alloc_ips ips;
 	char from[24]; /* The annotation that names the pool from which the IPs were allocated. */
 	char last_ips[2 * IP_STR_MAX]; /* ANNOTATION_LAST_IPS */
-	struct condition allocated, history;
+	struct condition allocated, history, provisional, declined;
 	char shareable[128]; /* the message of ASSIGNER_SHAREABLE */
 	usec_t expires;      /* when the operator reconciles the Service again; 0 = never */
 	bool foreign; /* The operator kept IPs that another controller wrote, but serves none. */
@@ -67,6 +67,7 @@ struct sim {
 	struct config *config;
 	struct ip node_ips[3]; /* The IP at index GATEWAY is the nodes' gateway. */
 	size_t n_node_ips;
+	struct alloc_ips declined, usable; /* in the speakers' reports */
 	uint64_t random, seed, step;
 	usec_t wall;
 	const char *op;
@@ -151,7 +152,7 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 {
 	const char **ips = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*ips));
 	const char **hosts = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*hosts));
-	struct api_condition *c = arena_calloc(a, 3, sizeof(*c));
+	struct api_condition *c = arena_calloc(a, 5, sizeof(*c));
 
 	for (size_t i = 0; i < s->ips.n; i++) {
 		ips[i] = ip_format(&s->ips.ip[i], arena_alloc(a, IP_STR_MAX));
@@ -164,6 +165,11 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 			build_condition(SERVICE_CONDITION_ALLOCATED, &s->allocated);
 	if (s->history.message[0])
 		c[svc->n_conditions++] = build_condition(ASSIGNER_HISTORY, &s->history);
+	if (s->provisional.message[0])
+		c[svc->n_conditions++] =
+			build_condition(SERVICE_CONDITION_PROVISIONAL, &s->provisional);
+	if (s->declined.message[0])
+		c[svc->n_conditions++] = build_condition(SERVICE_CONDITION_DECLINED, &s->declined);
 	if (s->shareable[0])
 		c[svc->n_conditions++] =
 			(struct api_condition){ASSIGNER_SHAREABLE, "True", "", s->shareable};
@@ -232,6 +238,13 @@ static void apply_condition(struct condition *c, const struct assigner_condition
 	snprintf(c->message, sizeof(c->message), "%s", r->wanted ? r->message : "");
 }
 
+static void apply_note(struct condition *c, const char *message, usec_t wall)
+{
+	if (strcmp(c->message, message ?: "") != 0)
+		*c = (struct condition){true, "", "", wall};
+	snprintf(c->message, sizeof(c->message), "%s", message ?: "");
+}
+
 /* Applies an allocation result to the stored Service. */
 static void apply(struct slot *s, const struct assigner_result *r, usec_t wall)
 {
@@ -248,6 +261,8 @@ static void apply(struct slot *s, const struct assigner_result *r, usec_t wall)
 	if (!r->keep_condition) {
 		apply_condition(&s->allocated, &r->condition, wall);
 		snprintf(s->shareable, sizeof(s->shareable), "%s", r->sharing ? r->sharing : "");
+		apply_note(&s->provisional, r->provisional, wall);
+		apply_note(&s->declined, r->declined, wall);
 	}
 }
 
@@ -278,6 +293,9 @@ static void check_gained(struct sim *w, unsigned i, const struct alloc_ips *had)
 		if (w->n_node_ips > GATEWAY && ip_eq(ip, &w->node_ips[GATEWAY]) &&
 		    !alloc_ips_contain(had, ip))
 			fail(w, "s%u got the gateway", i);
+		if (condition_lists_ip(s->provisional.message, ip) &&
+		    condition_lists_ip(s->last_ips, ip))
+			fail(w, "the backup of s%u has a provisional IP", i);
 		if (set_has(s->owned, ip))
 			continue;
 		if (!p->auto_assign && !s->pool[0] && !added)
@@ -310,17 +328,48 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 	return changed;
 }
 
+/* Passes on the nodes' IPs, the reports and the declined IPs, and marks the affected Services. */
+static void apply_network(struct sim *w, bool dirty[N_SLOTS])
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct network_ips network = {}, usable = {};
+	const struct service *services[N_SLOTS] = {};
+
+	for (size_t i = 0; i < w->n_node_ips; i++)
+		network_ips_add(&network, &w->node_ips[i],
+				i == GATEWAY ? NETWORK_GATEWAY : NETWORK_NODE,
+				i == GATEWAY ? NULL : "n");
+	for (size_t i = 0; i < w->declined.n; i++)
+		network_ips_add(&network, &w->declined.ip[i], NETWORK_HOST, NULL);
+	for (size_t i = 0; i < w->usable.n; i++)
+		network_ips_add(&usable, &w->usable.ip[i], NETWORK_HOST, NULL);
+	for (unsigned i = 0; i < N_SLOTS; i++)
+		if (w->slots[i].exists)
+			network_ips_add_declined(&network, services[i] = build_service(w, i, a));
+	assigner_set_usable(w->services, &usable);
+	assigner_set_network(w->services, &network);
+	assigner_expect_reports(w->services, true);
+	for (unsigned i = 0; i < N_SLOTS; i++)
+		dirty[i] |= assigner_has_news(w->services, services[i]);
+}
+
 static void settle(struct sim *w, bool dirty[N_SLOTS])
 {
+	bool wrote = true;
+
 	for (unsigned round = 0; round < SETTLE_MAX; round++) {
 		bool any = false;
 
+		if (wrote)
+			apply_network(w, dirty);
+		wrote = false;
 		for (size_t held = ALLOC_IPS_MAX + 1; held-- > 0;)
 			for (unsigned i = 0; i < N_SLOTS; i++) {
 				if (!dirty[i] || w->slots[i].ips.n != held)
 					continue;
 				any = true;
 				dirty[i] = w->slots[i].exists && reconcile_slot(w, i);
+				wrote |= dirty[i];
 			}
 		if (any)
 			continue;
@@ -495,7 +544,7 @@ static void op_restore(struct sim *w)
 	alloc_ips_format(&last, &text);
 	snprintf(s->last_ips, sizeof(s->last_ips), "%s", buf_str(&text));
 	s->ips.n = 0;
-	s->allocated = s->history = (struct condition){0};
+	s->allocated = s->history = s->provisional = s->declined = (struct condition){0};
 	s->shareable[0] = '\0';
 	memset(s->owned, 0, sizeof(s->owned));
 	set_add(s->claimed, &last);
@@ -568,17 +617,6 @@ static void op_pools(struct sim *w)
 	settle_all(w);
 }
 
-static void set_nodes(struct sim *w)
-{
-	struct network_ips network = {0};
-
-	for (size_t i = 0; i < w->n_node_ips; i++)
-		network_ips_add(&network, &w->node_ips[i],
-				i == GATEWAY ? NETWORK_GATEWAY : NETWORK_NODE,
-				i == GATEWAY ? NULL : "n");
-	assigner_set_network(w->services, &network);
-}
-
 static void op_nodes(struct sim *w)
 {
 	bool dirty[N_SLOTS] = {false};
@@ -592,7 +630,17 @@ static void op_nodes(struct sim *w)
 			fail(w, "bad address %s", text);
 	}
 	w->n_node_ips = rand_below(w, ARRAY_SIZE(w->node_ips) + 1);
-	set_nodes(w);
+	settle(w, dirty);
+}
+
+/* The speakers decline the IPs of one Service, and find those of another, or any, usable. */
+static void op_report(struct sim *w)
+{
+	bool dirty[N_SLOTS] = {false};
+
+	w->op = "report";
+	w->declined = w->slots[rand_below(w, N_SLOTS)].ips;
+	w->usable = rand_below(w, 2) ? w->slots[rand_below(w, N_SLOTS)].ips : random_ips(w);
 	settle(w, dirty);
 }
 
@@ -605,7 +653,6 @@ static void op_restart(struct sim *w)
 	w->op = "restart";
 	assigner_free(w->services);
 	w->services = assigner_new("");
-	set_nodes(w);
 	assigner_set_config(w->services, w->config);
 	settle_all(w);
 }
@@ -714,7 +761,8 @@ static void check_retained(const struct sim *w, unsigned i, struct slot *before)
 	if (w->modified[i] || before->foreign || (w->pools_changed && !may_keep(w, before)))
 		return;
 	for (size_t k = 0; k < before->ips.n; k++)
-		kept &= has_address(now, &before->ips.ip[k]);
+		kept &= has_address(now, &before->ips.ip[k]) ||
+			condition_lists_ip(before->provisional.message, &before->ips.ip[k]);
 	/* One IP suffices, because a PreferDualStack Service then adds the other family. */
 	for (size_t k = 0; k < now->ips.n; k++)
 		returned |= set_has(before->owned, &now->ips.ip[k]) ||
@@ -777,7 +825,7 @@ static void op_wait(struct sim *w)
 
 static void op_random(struct sim *w)
 {
-	switch (rand_below(w, 20)) {
+	switch (rand_below(w, 24)) {
 	case 0:
 		op_pools(w);
 		break;
@@ -800,6 +848,12 @@ static void op_random(struct sim *w)
 	case 9:
 	case 10:
 		op_delete(w);
+		break;
+	case 11:
+	case 12:
+	case 13:
+	case 14:
+		op_report(w);
 		break;
 	default:
 		op_create_or_change(w);

@@ -39,13 +39,12 @@ static void report_address(struct checker *ck, const struct reported_health *rh,
 
 	check_report_on(ck, ABOUT(.service = service->key, .node = rh->name, .label = rh->name),
 			drops ? BAD : WARN,
-			"stop whatever added the IP, such as kube-vip; delete it on the node",
+			"give the Service another IP; only if a former load balancer left the IP "
+			"behind, stop that program and delete the IP on the node",
 			"{} has the VIP %s of %s on interface %s, and so replies to %s in addition "
 			"to the VIP's owner%s",
 			vip, service->key, interface, strchr(vip, ':') ? "NDP" : "ARP",
 			drops ? "; without a pod of the Service, the traffic is dropped" : "");
-	check_suggest(ck, "ip address del %s/%d dev %s", vip,
-		      json_object_get_int(kube_json_get(item, "prefixLength")), interface);
 }
 
 void check_configured_vips(struct checker *ck)

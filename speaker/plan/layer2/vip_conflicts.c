@@ -3,10 +3,14 @@
  * Other hosts that use a VIP: handles their announcements and probe replies, and reports the
  * conflict. No I/O.
  */
+#include <sys/param.h>
+
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
+#include "speaker/plan/layer2/node_addresses.h"
 #include "speaker/plan/layer2/vips_impl.h"
 
 void vips_conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
@@ -15,6 +19,9 @@ void vips_conflict_report(struct vips *vips, struct vip_entry *e, const struct l
 	const char *link = links_name(vips->ctx->links, host->ifindex),
 		   *node = vips->ctx->opt->node_name;
 	bool suppressed = e->vip.state != VIP_OWNER;
+	const char *holder = suppressed ? node_addresses_find_holder(vips->ctx, &e->vip.ip) : NULL;
+	const char *policy = e->always_yields ? "conflictPolicy: Yield"
+					      : "the operator assigns another IP if it can";
 	char ip[IP_STR_MAX], mac[MAC_STR_MAX];
 	_cleanup_(buf_fini) struct buf text = {0};
 
@@ -25,21 +32,24 @@ void vips_conflict_report(struct vips *vips, struct vip_entry *e, const struct l
 		return;
 	e->report_at = now + outbox_repeat_interval(ip_format(&e->vip.ip, ip));
 	mac_format(&host->mac, mac);
-	if (suppressed)
+	if (holder)
+		buf_printf(&text,
+			   "another program on node \"%s\" uses the address %s, which is "
+			   "therefore not announced (%s)",
+			   holder, ip, policy);
+	else if (suppressed)
 		buf_printf(&text,
 			   "%s on interface %s of node \"%s\" uses the address %s, which is "
 			   "therefore not announced (%s)",
-			   mac, link, node, ip,
-			   e->always_yields ? "conflictPolicy: Yield"
-					    : "the operator assigns another IP if it can");
+			   mac, link, node, ip, policy);
 	else
 		buf_printf(&text,
 			   "another host, %s on interface %s of node \"%s\", claims the address %s",
 			   mac, link, node, ip);
 	fault_set(vips, &e->vip.ip,
-		  &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
-						 : VIP_FAULT_ADDRESS_CONFLICT,
-				      buf_str(&text), link, &host->mac});
+		  &(struct vip_fault){
+			  suppressed ? VIP_FAULT_ADDRESS_IN_USE : VIP_FAULT_ADDRESS_CONFLICT,
+			  buf_str(&text), holder ? NULL : link, holder ? NULL : &host->mac});
 	outbox_log(vips->ctx->outbox, LOG_WARN,
 		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
 		   "interface", link, "reason", buf_str(&text), NULL);
@@ -109,26 +119,133 @@ void vips_handle_address_claim(struct vips *vips, const struct address_claim *cl
 		conflict_claimed(&e->conflict, vips->ctx->responder, &claim->ip, now);
 }
 
+/* ---- probe results ---- */
+
+/*
+ * Reports whether another program keeps the IP on a node. Only a node without a speaker is judged
+ * by its reply, unless this node has the IP too, as with IPVS or a floating IP.
+ */
+static bool is_kept_on_node(const struct plan_context *ctx, const struct responder_probe *result)
+{
+	return node_addresses_find_holder(ctx, &result->ip) ||
+	       (result->on_node && !link_state_find_mac(ctx->health, &result->mac) &&
+		!links_find_by_address(ctx->links, &result->ip));
+}
+
+/* `is_new` says that no node has served the IP, and that the Services can do with another. */
+static enum vip_probe_result outcome_of(const struct vips *vips,
+					const struct responder_probe *result, bool is_new)
+{
+	if (is_new && is_kept_on_node(vips->ctx, result))
+		return VIP_PROBE_IN_USE;
+	if (result->in_use && is_cluster_node(vips, &result->mac))
+		return VIP_PROBE_REPLY;
+	return result->ambiguous ? VIP_PROBE_AMBIGUOUS : vip_probe_result_of(result);
+}
+
+/* A node that has lost its peers may be unable to receive, so silence proves nothing. */
+static bool may_be_deaf(const struct plan_context *ctx)
+{
+	return health_is_cut_off(ctx->health) && !responder_receives_alone(ctx->responder);
+}
+
+struct vip_check {
+	char *service; /* the key to enqueue for a result */
+	enum vip_usage usage;
+	struct link_peer host;
+	usec_t probe_at; /* USEC_NEVER while a probe is running */
+};
+
+static void check_probed(struct vips *vips, const struct responder_probe *result, usec_t now)
+{
+	struct vip_check *c = table_find_n(&vips->checks, &result->ip, sizeof(result->ip));
+
+	if (!c || c->probe_at != USEC_NEVER || result->is_recheck)
+		return;
+	enum vip_probe_result outcome = outcome_of(vips, result, true);
+
+	if (outcome != VIP_PROBE_NOT_SENT &&
+	    !(outcome == VIP_PROBE_NO_REPLY && may_be_deaf(vips->ctx))) {
+		c->usage = vip_usage_after(c->usage, outcome);
+		c->host = (struct link_peer){result->ifindex, result->mac};
+	}
+	c->probe_at = now + PROBE_RETRY;
+	kube_queue_add(vips->ctx->services, c->service);
+}
+
+enum vip_usage vips_check(struct vips *vips, const char *key, const struct service_vip *v,
+			  usec_t now)
+{
+	const struct ip *ip = &v->l2->ip;
+	struct vip_check *c = table_find_n(&vips->checks, ip, sizeof(*ip));
+	struct vip_entry *e = entry_find(vips, ip);
+
+	if (!c) {
+		c = xcalloc(1, sizeof(*c));
+		table_set_n(&vips->checks, ip, sizeof(*ip), c);
+	}
+	free(c->service);
+	c->service = xstrdup(key);
+	if (c->usage == USAGE_FREE || (c->usage == USAGE_AMBIGUOUS && !v->l2->yield_on_conflict)) {
+		if (e)
+			vips_conflict_forget(vips, e);
+		return USAGE_FREE;
+	}
+	if (now >= c->probe_at) {
+		struct responder_entry entry = vips_responder_entry(v);
+
+		responder_probe(vips->ctx->responder, &entry, now);
+		c->probe_at = USEC_NEVER;
+	}
+	/* Another Service may take over or end a running check. */
+	kube_queue_add_after(vips->ctx->services, key, MIN(c->probe_at, now + PROBE_RETRY));
+	if (c->usage == USAGE_UNKNOWN)
+		return USAGE_UNKNOWN;
+	if (e) {
+		e->always_yields = v->l2->yield_on_conflict;
+		vips_conflict_report(vips, e, &c->host, now);
+	}
+	return USAGE_TAKEN;
+}
+
+static void check_free(struct vip_check *c)
+{
+	if (c)
+		free(c->service);
+	free(c);
+}
+
+void vips_end_check(struct vips *vips, const struct ip *ip)
+{
+	struct vip_entry *e = entry_find(vips, ip);
+
+	check_free(table_del_n(&vips->checks, ip, sizeof(*ip)));
+	if (e && e->vip.state == VIP_BACKUP)
+		vips_conflict_forget(vips, e);
+}
+
+void vips_checks_fini(struct vips *vips)
+{
+	table_for_each (&vips->checks, e)
+		check_free(e->value);
+	table_fini(&vips->checks);
+}
+
 void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t now)
 {
 	struct vip_entry *e = entry_find(vips, &result->ip);
-	enum vip_probe_result outcome = vip_probe_result_of(result);
 
+	check_probed(vips, result, now);
 	if (!e)
 		return;
-	if (outcome == VIP_PROBE_IN_USE && is_cluster_node(vips, &result->mac))
-		outcome = VIP_PROBE_REPLY;
-	bool foreign = outcome == VIP_PROBE_IN_USE;
+	enum vip_probe_result outcome = outcome_of(vips, result, e->is_new && !e->vip.served);
+	bool foreign = outcome == VIP_PROBE_IN_USE || outcome == VIP_PROBE_AMBIGUOUS;
 
 	if (e->vip.state == VIP_OWNER)
 		conflict_update(vips, e, result, foreign, now);
-	if (result->is_recheck)
+	if (result->is_recheck || e->vip.probe_at != USEC_NEVER)
 		return;
-	if (foreign && result->ambiguous)
-		outcome = VIP_PROBE_AMBIGUOUS;
-	/* A node that has lost its peers may be unable to receive, so silence proves nothing. */
-	if (outcome == VIP_PROBE_NO_REPLY && e->vip.state == VIP_CONFLICT &&
-	    health_is_cut_off(vips->ctx->health) && !responder_receives_alone(vips->ctx->responder))
+	if (outcome == VIP_PROBE_NO_REPLY && e->vip.state == VIP_CONFLICT && may_be_deaf(vips->ctx))
 		outcome = VIP_PROBE_NOT_SENT;
 	if (e->vip.usage != USAGE_FREE && outcome != VIP_PROBE_NOT_SENT) {
 		e->found_host = foreign;

@@ -58,8 +58,8 @@ static void down_link_set(struct vips *vips, struct vip_entry *e, const char *na
 
 /* ---- assessing whether a node can own a VIP ---- */
 
-static enum vip_link link_of(const struct service_vip *v, const struct health_node *node,
-			     const char **name)
+enum vip_link vips_link_of(const struct service_vip *v, const struct health_node *node,
+			   const char **name)
 {
 	struct strs allowed;
 	bool all = announce_l2_interfaces(v->l2, node->name, v->arena, &allowed);
@@ -73,7 +73,7 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 	const char *link;
 	struct mac mac;
 
-	return link_of(v, health_self(v->ctx->health), &link) < VIP_LINK_DOWN &&
+	return vips_link_of(v, health_self(v->ctx->health), &link) < VIP_LINK_DOWN &&
 	       link_state_peer_mac(v->ctx->health, owner, link, &mac);
 }
 
@@ -108,7 +108,7 @@ static struct fitness assess(void *user, const char *name)
 	if (!node)
 		return (struct fitness){PRESENCE_NONE};
 	struct rd status = health_record(node, RECORD_STATUS, "");
-	enum vip_link link = rd_left(&status) ? link_of(c->v, node, &link_name) : VIP_LINK_UP;
+	enum vip_link link = rd_left(&status) ? vips_link_of(c->v, node, &link_name) : VIP_LINK_UP;
 	struct fitness f =
 		vip_assess(h, node, &c->v->l2->ip, delivery_impairment(c->v, node), link);
 
@@ -195,7 +195,7 @@ static void reason_explain(const struct election_context *c, const char *from, s
 	const char *ineligible = node ? ineligible_text(c->v, node) : NULL, *link;
 	bool impaired = node && reason == MOVE_OWNER_IMPAIRED;
 
-	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
+	if (impaired && vips_link_of(c->v, node, &link) == VIP_LINK_DOWN)
 		link_state_explain(node, link, out);
 	else if (impaired && delivery_has_no_gateway(c->v, node))
 		buf_add_str(out, "the node cannot use the pool's return gateway");
@@ -290,16 +290,16 @@ static void proxy_macs_collect(const struct election_context *c, struct responde
  * Replaces "all interfaces" with those in the VIP's subnet, if there are any. Another NIC on the
  * same switch would reply too, and attract traffic that rp_filter or a firewall then drops.
  */
-static void interfaces_narrow(const struct election_context *c, struct responder_entry *entry)
+static void interfaces_narrow(const struct service_vip *v, struct responder_entry *entry)
 {
-	const struct links *links = c->v->ctx->links;
+	const struct links *links = v->ctx->links;
 	size_t n = 0;
 
 	for (size_t pos = 0; links_subnet_next(links, &entry->ip, &pos);)
 		n++;
 	if (n == 0)
 		return;
-	const char **names = arena_calloc(c->v->arena, n + entry->interfaces.n, sizeof(*names));
+	const char **names = arena_calloc(v->arena, n + entry->interfaces.n, sizeof(*names));
 
 	for (size_t i = 0, pos = 0; i < n; i++)
 		names[i] = links_subnet_next(links, &entry->ip, &pos);
@@ -309,25 +309,33 @@ static void interfaces_narrow(const struct election_context *c, struct responder
 	entry->all_interfaces = false;
 }
 
+struct responder_entry vips_responder_entry(const struct service_vip *v)
+{
+	struct responder_entry entry = {
+		.ip = v->l2->ip,
+		.all_interfaces = v->l2->all_interfaces,
+		.interfaces = v->l2->interfaces,
+		.cluster_ip = strs_first_ip(&v->in->svc->cluster_ips, IP_V4),
+	};
+
+	if (entry.all_interfaces)
+		interfaces_narrow(v, &entry);
+	return entry;
+}
+
 static void responder_update(const struct election_context *c, bool probe)
 {
 	struct responder *r = c->v->ctx->responder;
 	const struct vip *vip = &c->e->vip;
-	const struct strs *cluster_ips = &c->v->in->svc->cluster_ips;
-	struct responder_entry entry = {.ip = vip->ip,
-					.all_interfaces = c->v->l2->all_interfaces,
-					.interfaces = c->v->l2->interfaces,
-					.proxy = vip->state == VIP_PROXY,
-					.cluster_ip = strs_first_ip(cluster_ips, IP_V4)};
+	struct responder_entry entry = vips_responder_entry(c->v);
 	const char *link;
 
-	if (entry.all_interfaces)
-		interfaces_narrow(c, &entry);
+	entry.proxy = vip->state == VIP_PROXY;
 	if (entry.proxy)
 		proxy_macs_collect(c, &entry);
 	vip_responder_update(vip, r, &entry, c->now);
 	if (probe && vip_probes_owner(vip)) {
-		link_of(c->v, health_self(c->v->ctx->health), &link);
+		vips_link_of(c->v, health_self(c->v->ctx->health), &link);
 		entry.all_interfaces = false;
 		entry.interfaces = (struct strs){&link, 1};
 	}
@@ -407,15 +415,12 @@ static bool is_muted(const struct service_vip *v)
 {
 	const char *link;
 
-	link_of(v, health_self(v->ctx->health), &link);
+	vips_link_of(v, health_self(v->ctx->health), &link);
 	return responder_is_muted(v->ctx->responder, links_find_by_name(v->ctx->links, link));
 }
 
-/*
- * Reports whether conflictPolicy has its default. MetalLB's pod template comes with MetalLB's CRD,
- * which lacks that field, so Warn is the default there.
- */
-static bool new_vips_yield(const struct service_vip *v)
+/* MetalLB's pod template comes with MetalLB's CRD, which lacks conflictPolicy. */
+bool vips_yield_while_new(const struct service_vip *v)
 {
 	for (size_t i = 0; i < v->l2->n_advs; i++)
 		if (v->l2->advs[i]->warn_on_conflict)
@@ -449,7 +454,7 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		.reelect = c->e->reelect,
 		.stale = ctx->labels_missing || health_is_outdated(ctx->health),
 		.yield_on_conflict = l2->yield_on_conflict,
-		.is_new = request->is_provisional && new_vips_yield(c->v),
+		.is_new = request->is_provisional && vips_yield_while_new(c->v),
 		.is_proxy = is_proxy(c),
 		.cold_start = !lifecycle_has_planned(&ctx->lifecycle) ||
 			      c->now - ctx->ready_since < START_WAIT,
@@ -547,6 +552,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 	const char *link;
 
 	e->always_yields = in.yield_on_conflict;
+	e->is_new = in.is_new;
 	responder_update(&c, vip_update(&e->vip, &in, now));
 	claim_publish(vips, &e->vip,
 		      e->vip.state != VIP_PROXY ||
@@ -557,7 +563,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 		transition_report(vips, &c, from);
 	else if (from == VIP_OWNER && is_cause_known(&c))
 		last_move_set(&c);
-	enum vip_link link_state = link_of(v, health_self(vips->ctx->health), &link);
+	enum vip_link link_state = vips_link_of(v, health_self(vips->ctx->health), &link);
 
 	if (interface_faults_update(vips, &c, link_state, link) || e->vip.state != from ||
 	    !str_eq(elected, e->vip.elected))
@@ -763,6 +769,7 @@ struct vips *vips_free(struct vips *vips)
 		entry_free(vips, e->value);
 	table_fini(&vips->entries);
 	table_fini(&vips->down_links);
+	vips_checks_fini(vips);
 	free(vips);
 	return NULL;
 }

@@ -7,6 +7,7 @@
 #ifndef SPEAKER_PLAN_LAYER2_VIPS_H
 #define SPEAKER_PLAN_LAYER2_VIPS_H
 
+#include "speaker/health/link_state.h"
 #include "speaker/owner/owner.h"
 #include "speaker/plan/delivery/delivery.h"
 
@@ -64,7 +65,20 @@ void vips_set_claim(struct vips *vips, const struct ip *ip, const char *node, st
 void vips_handle_address_claim(struct vips *vips, const struct address_claim *claim, usec_t now);
 /* Handles the result of a probe that checked whether another host uses a VIP. */
 void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t now);
+/*
+ * Returns whether a host uses an IP for which no node is elected; never USAGE_AMBIGUOUS. Probes the
+ * IP until it is free, and enqueues the Service `key`, which must then call again.
+ */
+enum vip_usage vips_check(struct vips *vips, const char *key, const struct service_vip *v,
+			  usec_t now);
+/* Forgets the result of vips_check(), and the fault that it may have reported. */
+void vips_end_check(struct vips *vips, const struct ip *ip);
 
+/* Like link_state_for_vip(), for the interfaces that the VIP's advertisements allow the node. */
+enum vip_link vips_link_of(const struct service_vip *v, const struct health_node *node,
+			   const char **name);
+/* Reports whether the VIP yields to a host while it is provisional: conflictPolicy is not Warn. */
+bool vips_yield_while_new(const struct service_vip *v);
 /* Returns the VIP's state machine (borrowed), or NULL if the VIP is unknown. */
 const struct vip *vips_find(const struct vips *vips, const struct ip *ip);
 /* Reports whether a known VIP has conflictPolicy: Yield. */

@@ -18,6 +18,7 @@ struct vip_entry {
 	char down_link[LINK_NAME_MAX];
 	bool reelect, reannounce;
 	bool always_yields; /* conflictPolicy is Yield. */
+	bool is_new;        /* See struct vip_input. */
 	bool found_host;    /* The last probe before the announcement found `host`. */
 	struct link_peer host;
 	struct conflict conflict;
@@ -28,6 +29,7 @@ struct vip_entry {
 struct vips {
 	struct plan_context *ctx;
 	struct table entries;    /* struct ip -> struct vip_entry */
+	struct table checks;     /* struct ip -> see vips_check() */
 	struct table down_links; /* name of a failed interface -> number of VIPs */
 };
 
@@ -59,5 +61,8 @@ static inline bool fault_clear(struct vips *vips, const struct ip *ip, enum vip_
 void vips_conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
 			  usec_t now);
 void vips_conflict_forget(struct vips *vips, struct vip_entry *e);
+void vips_checks_fini(struct vips *vips);
+/* Returns the IP and the interfaces on which this node would announce it. */
+struct responder_entry vips_responder_entry(const struct service_vip *v);
 
 #endif

@@ -73,6 +73,10 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		if (strcmp(key, n->ctx->opt->node_name) == 0)
 			n->ctx->changes |= PLAN_HEALTH;
 		return;
+	case RECORD_ADDRESS:
+		n->replan = true;
+		n->ctx->changes |= PLAN_FAULTS;
+		return;
 	case RECORD_STATUS:
 	case RECORD_BGP:
 		n->replan = n->status_dirty = true;

@@ -174,7 +174,7 @@ OUTAGES = {
     address_taken: ("WARN {ns}/late has no external IP: ", "{ns}/web", "Fix: choose another IP"),
     foreign_class: ("WARN {ns}/late has no external IP: this installation manages only loadBalancerClass example.org/metallb",
                     "Fix: recreate the Service with spec.loadBalancerClass: example.org/metallb"),
-    address_in_use: (WEB + "address in use: ", "{found}", "Fix: remove the IP from the conflicting host"),
+    address_in_use: (WEB + "address in use: ", "{found}", "Fix: give the Service another IP"),
     closed_ports: (" between node1 and ", "allow TCP and UDP port 7946"),
     refused_session: ("BGPPeer tor: session down on node1, node2, node3: connection refused", "BGP is not listening"),
     no_route: ("BGPPeer tor: session down on node1, node2, node3: no route to 203.0.113.9", "check spec.peerAddress"),

@@ -288,7 +288,7 @@ def no_pod_on_an_eligible_node(s):
     s.patch("L2Advertisement", "l2", nodeSelectors=[{"matchExpressions": [others]}])
 
 
-@fault("address in use", "Fix: remove the IP from the conflicting host", alert=UNANNOUNCED, describe="conflictPolicy: Yield")
+@fault("address in use", "Fix: give the Service another IP", alert=UNANNOUNCED, describe="conflictPolicy: Yield")
 def announcement_suppressed(s):
     def occupy():
         s.patch("L2Advertisement", "l2", conflictPolicy="Yield")
@@ -336,7 +336,7 @@ def another_host_had_the_vip_first(s):
     return lambda: s.patch("IPAddressPool", "pool", addresses=[s.lab.cluster.plan.pool4(1, 63)])
 
 
-@fault("has the VIP", "on interface eth0", "ip address del", **LOCAL)
+@fault("has the VIP", "on interface eth0", "Fix: give the Service another IP", **LOCAL)
 def vip_left_on_a_node(s):
     s.during(configured_on(next(node for node in s.nodes if node is not s.owner), s.vip))
     s.filter([s.client], "input", f"arp saddr ether {s.owner.mac} arp saddr ip {s.vip} drop", "arp")  # The other node wins the race.

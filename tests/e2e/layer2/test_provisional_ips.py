@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """An IP that the operator chose is replaced if another host uses it, and no other IP ever is."""
 
+import contextlib
 import ipaddress
 import json
 import time
 
 import pytest
 
-from tests.e2e.bgp.bgp_lab import peer, router_fixture, serve  # noqa: F401
+from tests.e2e.bgp.bgp_lab import peer, router_fixture, serve, wait_sessions  # noqa: F401
 from tests.e2e.cli.plugin import plugin
 from tests.e2e.install.metallb_resource import speakers_rolled_out
 from tests.e2e.lab import SHARING, SYSTEM
@@ -48,17 +49,16 @@ def host_fixture(lab):
 
 
 def test_service_gets_a_working_ip(lab, host):
-    """The pod starts after a restart of all components. Only IPv4 is in use, and two Services share it."""
+    """There is no pod yet. Only IPv4 is in use, and two Services share it."""
     v4, v6 = pool_ips(lab), pool_ips(lab, 6)
     with configured_on(host, *v4[:2]):
-        lab.pool()
         lab.service("web", {SHARING: "key"}, ipFamilyPolicy="RequireDualStack")
         lab.service("guest", {SHARING: "key"}, port=81)
-        assert lab.wait_addresses("web", 2) == [v4[0], v6[0]] and lab.wait_addresses("guest") == v4[:1]
-        replace_all_pods(lab)
-        lab.backend("web", replicas=1)
+        lab.pool()
         wait_confirmed(lab, "web", v4[2], v6[0])
         wait_confirmed(lab, "guest", v4[2])
+        assert not repliers(lab, v4[2])
+        lab.backend("web", replicas=1)
         lab.wait_served(v4[2])
         assert [repliers(lab, ip) for ip in v4[:2]] == [{interface_mac(host)}] * 2
     assert any(f"{v4[1]} is in use by another host; the Service now has {v4[2]}" in e["message"] for e in lab.events("web", "IPDeclined"))
@@ -82,7 +82,38 @@ def test_only_ip_stays_unannounced_until_the_host_releases_it(lab, host):
         replace_all_pods(lab)
         assert lab.addresses("web") == [v4, v6] and repliers(lab, v4) == {interface_mac(host)}
         assert not lab.events("web", "AddressConflict")
+        assert lab.get("web")["metadata"]["annotations"]["metallb.io/last-allocated-ips"] == v6
     wait_confirmed(lab, "web", v4, v6)
+
+
+def test_waiting_service_gets_the_ip_that_is_released(lab, host):
+    kept, released, free, _ = pool_ips(lab)
+    lab.pool(addresses=[f"{kept}-{free}"])
+    with configured_on(host, kept):
+        with configured_on(host, released):
+            lab.service("first")
+            wait_confirmed(lab, "first", free)
+            lab.service("second")
+            lab.wait_event("second", "AnnouncementSuppressed")
+        wait_confirmed(lab, "second", released)
+
+
+@pytest.mark.parametrize("family", [4, 6])
+def test_ip_that_a_program_keeps_on_a_node(lab, family):
+    """Only one node may announce. The third IP is on all nodes, like a cloud's floating IP."""
+    own, other, floating, _ = pool_ips(lab, family)
+    nodes = lab.cluster.nodes
+    lab.l2(nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": nodes[0].name}}])
+    lab.backend("web", replicas=1)
+    with configured_on(nodes[0], own), configured_on(nodes[1], other), contextlib.ExitStack() as stack:
+        for node in nodes:
+            stack.enter_context(configured_on(node, floating))
+        lab.service("web", ipFamilies=[f"IPv{family}"])
+        lab.pool(addresses=[f"{own}-{floating}"])
+        wait_confirmed(lab, "web", floating)
+        lab.service("second", selector={"app": "web"}, ipFamilies=[f"IPv{family}"])
+        assert f'another program on node "{nodes[0].name}"' in lab.wait_event("second", "AnnouncementSuppressed")["message"]
+        assert [repliers(lab, ip) for ip in (own, other)] == [{node.mac} for node in nodes[:2]]
 
 
 def test_established_ips_stay(lab, host):
@@ -105,6 +136,18 @@ def test_established_ips_stay(lab, host):
             for name, ip in zip(("served", "requested", "adopted", "restored"), ips):
                 assert lab.addresses(name) == [ip] and not lab.events(name, "IPDeclined")
                 lab.wait(lambda ip=ip: len(repliers(lab, ip)) == 2, 20, f"a node's reply for {ip}")
+
+
+def test_no_route_precedes_the_probe(lab, host, router):
+    frr, ip = router(families="4"), pool_ips(lab)[0]
+    peer(lab, frr.machine.ip4)
+    wait_sessions(lab, frr)
+    with configured_on(host, ip):
+        serve(lab, [f"{ip}/32"], "SingleStack")
+        lab.wait_event("web", "AnnouncementSuppressed")
+        time.sleep(FIRST_ANNOUNCEMENT_S)
+        assert not frr.route(f"{ip}/32") and not lab.events("web", "nodeAssigned")
+    frr.wait_route(f"{ip}/32")
 
 
 def test_route_does_not_confirm_an_ip_before_its_probe(lab, router):

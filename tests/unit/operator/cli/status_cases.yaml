@@ -485,7 +485,7 @@ cases:
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: 198.51.100.1, reason: AddressInUse,
                  message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}]}}}]
-    names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: remove the IP from the conflicting host"]
+    names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: give the Service another IP"]
   - id: address-conflict
     exit: 1
     facts:
@@ -1192,7 +1192,7 @@ cases:
           - status: {health: {node: n1, state: Up}}
           - status: {health: {node: n2, state: Up, addressesInPools: [{address: 198.51.100.1, prefixLength: 32, interface: eth0}]}}
     why: ["bad configured-vips: n2 has the VIP 198.51.100.1 of a/web on interface eth0"]
-    names: ["ip address del 198.51.100.1/32 dev eth0"]
+    names: ["Fix: give the Service another IP"]
     contains: "n1 (problem)"
   - id: vip-on-a-node-that-forwards
     exit: 0
@@ -2337,7 +2337,7 @@ cases:
       l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, subnets: [198.51.100.0/24], vipFaults: [{ip: 198.51.100.1, reason: AddressInUse, message: by a host}]}}}]
-    names: ["may be unreachable from its subnet", "address in use: by a host", "Fix: remove the IP from the conflicting host"]
+    names: ["may be unreachable from its subnet", "address in use: by a host", "Fix: give the Service another IP"]
 
   - id: frr-k8s-sessions-are-up
     exit: 0

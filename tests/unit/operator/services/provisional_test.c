@@ -25,6 +25,7 @@
 #define SHARES   "'" ANNOTATION_SHARING "':'key'"
 #define HAS_A    "'loadBalancer':{'ingress':[{'ip':'" A "'}]}"
 #define DUAL(p)  ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilyPolicy':'" p "DualStack'"
+#define FREE(ip) "'announcedVIPs':['" ip "']"
 #define HOST(ip) "'declinedVIPs':['" ip "']"
 
 static struct {
@@ -36,6 +37,7 @@ static struct {
 	const struct node *node;
 	struct buf declines; /* the messages of the IPDeclined Events */
 	usec_t wall, expires;
+	bool lacks_speakers;
 } lab;
 
 __attribute__((format(printf, 2, 3))) static const void *decode(enum api_kind kind, const char *fmt,
@@ -98,8 +100,9 @@ static void report(struct assigner *as, const struct configuration_state *state)
 	for (size_t i = 0; i < state->announced.n; i++)
 		if (ip_parse(state->announced.items[i], &ip))
 			network_ips_add(&announced, &ip, NETWORK_HOST, NULL);
+	assigner_set_usable(as, &announced);
 	assigner_set_network(as, &ips);
-	assigner_set_announced(as, &announced);
+	assigner_expect_reports(as, !lab.lacks_speakers);
 }
 
 /* Returns whether the Service was written. */
@@ -189,30 +192,72 @@ static void test_search(void **)
 	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), "");
 }
 
-static void test_declined_ip_is_skipped_for_a_while(void **)
+static void test_declined_ip_is_the_last_resort(void **)
 {
-	lab.pool = "'" A "-" B "'";
+	static const char *const specs[] = {"", DUAL("Prefer"), DUAL("Require")};
+
+	lab.pool = "'" A "-" B "','" A6 "-" B6 "'";
+	for (size_t i = 0; i < ARRAY_SIZE(specs); i++) {
+		lab.n = 0;
+		create("", DUAL("Require"), "");
+		run("");
+		run("'declinedVIPs':['" A "','" A6 "']");
+		run("'announcedVIPs':['" B "','" B6 "']");
+		create("", specs[i], "");
+		run("");
+		assert_string_equal(ips_of(1), i > 0 ? A " " A6 : A);
+	}
+	lab.wall += 2 * HOUR;
+	run("");
+	assert_string_equal(condition(SERVICE_CONDITION_DECLINED), "");
+}
+
+static void test_waiting_service_moves_only_to_a_released_ip(void **)
+{
 	create("", "", "");
 	run("");
 	run(HOST(A));
-	usec_t expires = lab.expires;
-
+	run(HOST(B));
+	run(FREE(C));
 	create("", "", "");
-	lab.wall = expires - 1;
+	for (int hours = 0; hours < 6; hours++, lab.wall += HOUR) {
+		run(HOST(A));
+		assert_string_equal(ips_of(1), A);
+		assert_string_equal(
+			service_condition_message(lab.services[1], SERVICE_CONDITION_DECLINED), B);
+	}
+	run("'declinedVIPs':['" A "','" B "']," FREE(B)); /* as from a dead node and a live one */
+	assert_string_equal(ips_of(1), B);
+}
+
+static const char *backup(void)
+{
+	return labels_get(&lab.services[0]->obj.meta.annotations, ANNOTATION_LAST_IPS) ?: "";
+}
+
+static void test_backup_has_only_settled_ips(void **)
+{
+	lab.lacks_speakers = true;
+	create("", DUAL("Require"), "");
 	run("");
-	assert_string_equal(ips_of(1), "");
-	lab.wall = expires;
+	assert_string_equal(backup(), A ", " A6);
+	lab.lacks_speakers = false;
 	run("");
-	assert_string_equal(condition(SERVICE_CONDITION_DECLINED), "");
-	assert_string_equal(ips_of(0), B);
-	assert_string_equal(ips_of(1), A);
+	assert_string_equal(backup(), "");
+	run(FREE(A6));
+	assert_string_equal(backup(), A6);
+
+	lab.n = 0;
+	create("'" ANNOTATION_LAST_IPS "':'" B6 "'", DUAL("Require"), "");
+	run("");
+	assert_string_equal(ips_of(0), A " " B6);
+	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), A);
 }
 
 static void test_established_ip_stays(void **)
 {
 	static const struct {
 		const char *annotations, *spec, *status, *first_report;
-		usec_t age;
 	} cases[] = {
 		{"'" ANNOTATION_IPS "':'" A "'", "", "", ""},
 		{"", ",'loadBalancerIP':'" A "'", "", ""},
@@ -225,7 +270,6 @@ static void test_established_ip_stays(void **)
 		{"'" ANNOTATION_LAST_IPS "':'" A "'", "", "", ""}, /* from a backup */
 		{"'" ANNOTATION_LAST_IPS "':'" A "'", "", "", HOST(A)},
 		{"", "", "", "'announcedVIPs':['" A "']"},
-		{"", "", "", "", HOUR},
 	};
 	static const char *const reports[] = {HOST(A), "'defaultGateways':['" A "']",
 					      "'subnets':['192.0.2.0/31']," HOST(A)};
@@ -235,7 +279,6 @@ static void test_established_ip_stays(void **)
 		lab.n = 0;
 		create(cases[i].annotations, cases[i].spec, cases[i].status);
 		run(cases[i].first_report);
-		lab.wall += cases[i].age;
 		for (size_t k = 0; k < ARRAY_SIZE(reports); k++) {
 			run(reports[k]);
 			assert_string_equal(ips_of(0), A);
@@ -298,17 +341,13 @@ static void test_without_a_free_ip(void **)
 	create("", "", "");
 	run("");
 	run(HOST(A));
-	lab.wall += HOUR - 1;
+	lab.wall += 24 * HOUR;
 	run(HOST(A));
 	assert_string_equal(ips_of(0), A);
 	expect_declines("");
 	lab.pool = "'" A "-" B "'";
 	run(HOST(A));
 	assert_string_equal(ips_of(0), B);
-
-	lab.wall += 24 * HOUR; /* The speakers must keep yielding. */
-	run(HOST(B));
-	assert_string_equal(condition(SERVICE_CONDITION_PROVISIONAL), B);
 }
 
 static void test_gateway_is_given_up_without_a_replacement(void **)
@@ -334,7 +373,9 @@ static void test_good_family_stays(void **)
 		run("'declinedVIPs':['" A "','" B6 "']");
 		assert_string_equal(ips_of(0), A " " B6);
 		run("'defaultGateways':['" B6 "']");
-		assert_string_equal(ips_of(0), required ? A " " B6 : A);
+		assert_string_equal(ips_of(0), A " " A6);
+		run("'defaultGateways':['" A6 "','" B6 "']");
+		assert_string_equal(ips_of(0), required ? A " " A6 : A);
 	}
 }
 
@@ -364,7 +405,7 @@ static void test_search_is_bounded(void **)
 	for (int i = 0; i < 70; i++)
 		run(arena_printf(lab.arena, "'declinedVIPs':['%s']", ips_of(0)));
 	assert_string_equal(ips_of(0), "192.0.2.65");
-	lab.wall = lab.expires;
+	lab.wall += 24 * HOUR;
 	run(HOST("192.0.2.65"));
 	assert_string_equal(ips_of(0), "192.0.2.65");
 }
@@ -418,7 +459,9 @@ int main(void)
 		TEST(test_established_ip_stays),
 		TEST(test_request_ends_the_provisional_state),
 		TEST(test_search),
-		TEST(test_declined_ip_is_skipped_for_a_while),
+		TEST(test_declined_ip_is_the_last_resort),
+		TEST(test_waiting_service_moves_only_to_a_released_ip),
+		TEST(test_backup_has_only_settled_ips),
 		TEST(test_undo_restores_only_the_ip_that_worked),
 		TEST(test_undo_confirms_nothing),
 		TEST(test_without_a_free_ip),

@@ -136,6 +136,9 @@ static struct lab *lab_running(void)
 	struct lab *lab = lab_new();
 
 	endpoint_put(lab, "a");
+	put(lab, API_NODE, /* without a speaker */
+	    "{'metadata':{'name':'node2','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}},"
+	    "'status':{'addresses':[{'type':'InternalIP','address':'10.9.0.2'}]}}");
 	speaker_start(lab);
 	return lab;
 }
@@ -168,8 +171,8 @@ static void test_proxies_and_nodes_delay_nothing(void **ctx)
 		{1, 97, 110},              /* for a /28 */
 		{1, VIP, VIP + 4},         /* for a range that starts at the VIP */
 		{1, VIP - 4, VIP},         /* or ends there */
-		{1, VIP, VIP, "10.9.0.2"}, /* IPVS without strictARP, on a node without a speaker */
-		{1, VIP, VIP, CLUSTER_IP}, /* on a node whose IPs are unknown */
+		{1, 0, 255, "10.9.0.2"},   /* on a node */
+		{1, VIP, VIP, CLUSTER_IP}, /* IPVS without strictARP */
 		{40, VIP, VIP, CLUSTER_IP},
 	};
 
@@ -178,9 +181,6 @@ static void test_proxies_and_nodes_delay_nothing(void **ctx)
 		struct lab *lab = lab_running();
 
 		print_message("case %zu\n", i);
-		put(lab, API_NODE,
-		    "{'metadata':{'name':'node2','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}},"
-		    "'status':{'addresses':[{'type':'InternalIP','address':'10.9.0.2'}]}}");
 		service_put(lab, "a", true);
 		expect_on_time(lab, &cases[i]);
 		lab_finish(lab);
@@ -209,7 +209,8 @@ static void test_ambiguous_host(void **ctx)
 
 static void test_yields_until_the_host_releases_the_ip(void **ctx)
 {
-	static const struct machines hosts[] = {{1, VIP, VIP}, {1, VIP, VIP + 3}, {2, VIP, VIP}};
+	static const struct machines hosts[] = {
+		{1, VIP, VIP}, {1, VIP, VIP + 3}, {2, VIP, VIP}, {1, VIP, VIP, "10.9.0.2"}};
 
 	(void)ctx;
 	for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
@@ -236,11 +237,17 @@ static void test_yields_if_the_first_pod_starts_later(void **ctx)
 
 	(void)ctx;
 	service_put(lab, "b", true);
-	run_with(lab, &host, 100 * S);
+	run_with(lab, &host, S);
+	assert_true(reports(lab, "declinedVIPs") && has_event(lab, "AnnouncementSuppressed d/b"));
 	endpoint_put(lab, "b");
 	run_with(lab, &host, 10 * S);
 	assert_false(is_announced(lab));
-	assert_true(has_event(lab, "AnnouncementSuppressed d/b"));
+	cache_remove(lab->cache, API_ENDPOINTSLICE, "d/b-1");
+	run_with(lab, &host, 2 * S);
+	run_with(lab, &nobody, PROBE_RETRY + S);
+	assert_true(reports(lab, "announcedVIPs") && !is_announced(lab));
+	assert_null(vip_faults_find_blocking(&plan_context(lab->plan)->vip_faults,
+					     &(struct ip){IP_V4, {192, 0, 2, VIP}}));
 	lab_finish(lab);
 }
 
@@ -328,6 +335,21 @@ static void test_reports(void **)
 	lab_finish(lab);
 }
 
+static void test_first_node_settles_a_bgp_ip(void **)
+{
+	for (int is_first = 0; is_first <= 1; is_first++) {
+		struct lab *lab = lab_new();
+
+		cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
+		lab->opt.passwords_secret = "metallb-speaker-passwords";
+		peers = lab_join_peers(lab, (const char *[]){is_first ? "peer1" : "a", "peer2"}, 2);
+		service_put(lab, "a", true);
+		run_with(lab, &host, 10 * S);
+		assert_int_equal(reports(lab, "announcedVIPs"), is_first);
+		lab_finish(lab);
+	}
+}
+
 static void test_speaker_only_installation_does_not_yield(void **ctx)
 {
 	struct lab *lab = lab_running();
@@ -404,7 +426,8 @@ static void test_shared_ip_yields_if_it_is_new_for_all_services(void **ctx)
 
 		service_put(lab, "b", true);
 		service_put(lab, "c", !requested);
-		run_with(lab, &nobody, 10 * S);
+		run_with(lab, &host, 10 * S);
+		assert_int_equal(reports(lab, "declinedVIPs"), !requested);
 		endpoint_put(lab, "c");
 		run_with(lab, &host, ON_TIME);
 		assert_int_equal(is_announced(lab), requested);
@@ -453,6 +476,7 @@ int main(void)
 		cmocka_unit_test(test_advertisement_does_not_delay_a_used_ip),
 		cmocka_unit_test(test_other_ip_does_not_yield),
 		cmocka_unit_test(test_reports),
+		cmocka_unit_test(test_first_node_settles_a_bgp_ip),
 		cmocka_unit_test(test_speaker_only_installation_does_not_yield),
 		cmocka_unit_test(test_yields_after_a_restart),
 		cmocka_unit_test(test_warn_in_any_advertisement_ends_the_yielding),
