@@ -120,9 +120,10 @@ def test_allocated_condition(lab):
 def test_services_restored_without_status_get_their_ips_back(lab):
     """Restores Services as Velero does: without status, in name order, and before the pools."""
     lab.pool("many", ["10.208.0.0/29"])
+    lab.l2()
     for name in ("web", "mail", "dns", "db"):
         lab.service(name)
-        lab.wait_addresses(name)
+        lab.wait(lambda name=name: "metallb.io/last-allocated-ips" in lab.get(name)["metadata"].get("annotations", {}), 10, "a settled IP")
     before = allocation(lab)
     backup = {name: lab.get(name)["metadata"]["annotations"] for name in before}
     for name in before:
