@@ -98,7 +98,7 @@ static struct result result_of_check(const char *key, const struct service_vip *
 
 	if (!lifecycle_has_joined(&ctx->lifecycle) || (l2->n_advs == 0 && v->pool->n_bgpadvs == 0))
 		return r;
-	if (needs_no_check(v) || (l2->n_advs == 0 && !node_addresses_find_holder(ctx, &r.ip))) {
+	if (needs_no_check(v)) {
 		r.verdict = unannounced_is_reporter(ctx, &r.ip) ? VERDICT_USABLE : VERDICT_NONE;
 		return r;
 	}

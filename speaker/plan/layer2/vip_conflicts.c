@@ -153,6 +153,7 @@ struct vip_check {
 	char *service; /* the key to enqueue for a result */
 	enum vip_usage usage;
 	struct link_peer host;
+	usec_t since;
 	usec_t probe_at; /* USEC_NEVER while a probe is running */
 };
 
@@ -173,6 +174,32 @@ static void check_probed(struct vips *vips, const struct responder_probe *result
 	kube_queue_add(vips->ctx->services, c->service);
 }
 
+static enum vip_usage check_by_probe(struct vip_check *c, const struct service_vip *v, usec_t now)
+{
+	if (c->usage == USAGE_FREE || (c->usage == USAGE_AMBIGUOUS && !v->l2->yield_on_conflict))
+		return USAGE_FREE;
+	if (now >= c->probe_at) {
+		struct responder_entry entry = vips_responder_entry(v);
+
+		responder_probe(v->ctx->responder, &entry, now);
+		c->probe_at = USEC_NEVER;
+	}
+	/* Another Service may take over or end a running check. */
+	kube_queue_add_after(v->ctx->services, c->service, MIN(c->probe_at, now + PROBE_RETRY));
+	return c->usage == USAGE_UNKNOWN ? USAGE_UNKNOWN : USAGE_TAKEN;
+}
+
+/* The wait is for an L2Advertisement that is applied together with the pool. No route waits. */
+static enum vip_usage check_without_layer2(const struct vip_check *c, const struct service_vip *v,
+					   usec_t now)
+{
+	if (now < c->since + RULES_WAIT) {
+		kube_queue_add_after(v->ctx->services, c->service, c->since + RULES_WAIT);
+		return USAGE_UNKNOWN;
+	}
+	return node_addresses_find_holder(v->ctx, &v->l2->ip) ? USAGE_TAKEN : USAGE_FREE;
+}
+
 enum vip_usage vips_check(struct vips *vips, const char *key, const struct service_vip *v,
 			  usec_t now)
 {
@@ -181,31 +208,21 @@ enum vip_usage vips_check(struct vips *vips, const char *key, const struct servi
 	struct vip_entry *e = entry_find(vips, ip);
 
 	if (!c) {
-		c = xcalloc(1, sizeof(*c));
+		c = xmemdup(&(struct vip_check){.since = now}, sizeof(*c));
 		table_set_n(&vips->checks, ip, sizeof(*ip), c);
 	}
 	free(c->service);
 	c->service = xstrdup(key);
-	if (c->usage == USAGE_FREE || (c->usage == USAGE_AMBIGUOUS && !v->l2->yield_on_conflict)) {
-		if (e)
-			vips_conflict_forget(vips, e);
-		return USAGE_FREE;
-	}
-	if (now >= c->probe_at) {
-		struct responder_entry entry = vips_responder_entry(v);
+	enum vip_usage usage =
+		v->l2->n_advs > 0 ? check_by_probe(c, v, now) : check_without_layer2(c, v, now);
 
-		responder_probe(vips->ctx->responder, &entry, now);
-		c->probe_at = USEC_NEVER;
-	}
-	/* Another Service may take over or end a running check. */
-	kube_queue_add_after(vips->ctx->services, key, MIN(c->probe_at, now + PROBE_RETRY));
-	if (c->usage == USAGE_UNKNOWN)
-		return USAGE_UNKNOWN;
-	if (e) {
+	if (e && usage == USAGE_TAKEN) {
 		e->always_yields = v->l2->yield_on_conflict;
 		vips_conflict_report(vips, e, &c->host, now);
+	} else if (e) {
+		vips_conflict_forget(vips, e);
 	}
-	return USAGE_TAKEN;
+	return usage;
 }
 
 static void check_free(struct vip_check *c)

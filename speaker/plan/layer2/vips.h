@@ -66,8 +66,8 @@ void vips_handle_address_claim(struct vips *vips, const struct address_claim *cl
 /* Handles the result of a probe that checked whether another host uses a VIP. */
 void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t now);
 /*
- * Returns whether a host uses an IP for which no node is elected; never USAGE_AMBIGUOUS. Probes the
- * IP until it is free, and enqueues the Service `key`, which must then call again.
+ * Returns whether a host uses an IP for which no node is elected; never USAGE_AMBIGUOUS. With an
+ * L2Advertisement, probes the IP until it is free. Enqueues the Service `key` to call again.
  */
 enum vip_usage vips_check(struct vips *vips, const char *key, const struct service_vip *v,
 			  usec_t now);

@@ -174,7 +174,7 @@ def test_speaker_cannot_renumber_a_routed_service(lab, router):
     try:
         health = {"node": "gone", "declinedVIPs": [vip], "defaultGateways": [vip, "203.0.113.1"]}
         lab.api.patch("ConfigurationState", "forged", {"status": {"health": health}}, SYSTEM, "status")
-        lab.wait(lambda: lab.api.get("IPAddressPool", "routed", SYSTEM)["status"]["availableIPv4"] == 6, 20, "the report's effect")
+        lab.wait(lambda: lab.api.get("IPAddressPool", "routed", SYSTEM).get("status", {}).get("availableIPv4") == 6, 20, "the report's effect")
         assert lab.addresses("web") == [vip]
     finally:
         lab.api.delete("ConfigurationState", "forged", SYSTEM)
