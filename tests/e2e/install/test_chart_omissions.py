@@ -100,7 +100,7 @@ def test_one_of_several_pools(release):
         report(release, name, **counts)
     rest = QUIET | layer2(lan=pools["lan"])
     error = release.error_of(rest)
-    assert "have no ipAddressPools.v4, ipAddressPools.v6, so" in error
+    assert "have no l2Advertisements.v4, l2Advertisements.v6, ipAddressPools.v4, ipAddressPools.v6, so" in error
 
     # A move needs a deletion that interrupts traffic, so its error must not hide another one.
     moved = release.error_of(QUIET | layer2(renamed=pools["v4"]))
@@ -174,7 +174,7 @@ def test_pool_without_a_status(release):
     release.apply(QUIET | LAN)
     service(release.cluster, "web", "192.0.2.8")
     release.cluster.kubectl("annotate", "service", "web", "metallb.io/ip-allocated-from-pool=old")
-    assert "have no ipAddressPools.lan, so" in release.error_of(QUIET | layer2(other=["192.0.2.1"]))
+    assert "have no l2Advertisements.lan, ipAddressPools.lan, so" in release.error_of(QUIET | layer2(other=["192.0.2.1"]))
     release.cluster.kubectl("delete", "service", "web")
     release.apply(QUIET)
 
