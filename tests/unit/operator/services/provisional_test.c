@@ -397,6 +397,21 @@ static void test_services_move_together(void **)
 	assert_string_equal(ips_of(1), B);
 }
 
+/* MetalLB lets them share the IP. A new Service could not join them. */
+static void test_local_services_keep_sharing_across_namespaces(void **)
+{
+	create(SHARES, DUAL("Prefer") ",'externalTrafficPolicy':'Local'", HAS_A);
+	create(SHARES, ",'externalTrafficPolicy':'Local'", HAS_A);
+	struct service *other = arena_memdup(lab.arena, lab.services[1], sizeof(*other));
+
+	other->obj.meta.namespace = "e";
+	lab.services[1] = other;
+	run("");
+	run(HOST(A6));
+	assert_string_equal(ips_of(0), A " " B6);
+	assert_string_equal(ips_of(1), A);
+}
+
 static void test_search_is_bounded(void **)
 {
 	lab.pool = "'192.0.2.1-192.0.2.200'";
@@ -469,6 +484,7 @@ int main(void)
 		TEST(test_good_family_stays),
 		TEST(test_both_families_are_replaced),
 		TEST(test_services_move_together),
+		TEST(test_local_services_keep_sharing_across_namespaces),
 		TEST(test_search_is_bounded),
 		TEST(test_roles),
 	};
