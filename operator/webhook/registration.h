@@ -44,7 +44,7 @@ struct registration {
 	usec_t started_at;        /* time of the first observation */
 	usec_t owner_poll_at;     /* earliest time to fetch the owner again */
 	usec_t scaled_down_since; /* when the webhook Deployment lost its replicas, or 0 */
-	usec_t restore_at;        /* earliest time to create a missing registration */
+	usec_t restore_at;        /* when to restore a deleted registration, or USEC_NEVER */
 	usec_t established_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
 	/* The CA bundle that is registered, and since when. */
 	char *candidate;
