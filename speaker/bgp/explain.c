@@ -43,24 +43,37 @@ void bgp_peer_event(struct bgp_peer *p, enum bgp_event_type type, const char *fm
 	va_end(ap);
 }
 
+/* A router that has evaluated an OPEN with these settings is in reach, and knows this node. */
+static bool has_replied(const struct bgp_peer *p)
+{
+	return *p->down_reason;
+}
+
 static const char *ttl_hint(const struct bgp_peer *p)
 {
-	return p->cfg.ttl == 1 && !*p->cfg.interface ? "; the TTL is 1, so a peer behind a router "
-						       "needs spec.ebgpMultiHop"
-						     : "";
+	return p->cfg.ttl == 1 && !*p->cfg.interface && !has_replied(p)
+		       ? "; the TTL is 1, so a peer behind a router needs spec.ebgpMultiHop"
+		       : "";
 }
 
 /* TTL security drops packets silently, so a mismatch looks like a timeout during session setup. */
 static const char *ttl_security_hint(const struct bgp_peer *p)
 {
+	if (has_replied(p))
+		return "";
 	if (p->cfg.min_ttl)
 		return "; the peer must enable TTL security and be within spec.ttlSecurityHops";
 	return p->cfg.ttl == BGP_TTL_MAX ? ""
 					 : "; a peer with TTL security needs spec.ttlSecurityHops";
 }
 
-static const char *password_hint(const char *password)
+static const char *password_hint(const struct bgp_peer *p)
 {
+	const char *password = p->cfg.password;
+
+	/* The router's password changes in every rotation, and nothing but silence shows that. */
+	if (has_replied(p))
+		return *password ? ", or its MD5 password has changed" : "";
 	if (!*password)
 		return ", or the peer requires an MD5 password";
 	if (strpbrk(password, "\r\n"))
@@ -68,10 +81,10 @@ static const char *password_hint(const char *password)
 	return ", or an MD5 password mismatch";
 }
 
-/* A router also rejects a configured neighbor that has exceeded its prefix limit. */
+/* A router also rejects a configured neighbor that is shut down, or has caused an error. */
 static const char *neighbor_hint(const struct bgp_peer *p, enum bgp_state st)
 {
-	return st == BGP_ST_OPENSENT && !p->prefix_limit
+	return st == BGP_ST_OPENSENT && !has_replied(p)
 		       ? ": this node may not be configured as its neighbor"
 		       : "";
 }
@@ -96,8 +109,8 @@ void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int e
 			 ttl_hint(p));
 		return;
 	case ENETUNREACH:
-		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s; check spec.peerAddress", a,
-			 strerror(error));
+		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s%s", a, strerror(error),
+			 has_replied(p) ? "" : "; check spec.peerAddress");
 		return;
 	case EADDRNOTAVAIL:
 		if (p->cfg.source.family == IP_NONE) /* as during duplicate address detection */
@@ -119,8 +132,7 @@ void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int e
 			return;
 		}
 		snprintf(out, BGP_TEXT_MAX, "no reply from %s port %u: down, filtered%s%s%s", a,
-			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p),
-			 ttl_security_hint(p));
+			 p->cfg.port, password_hint(p), ttl_hint(p), ttl_security_hint(p));
 		return;
 	case 0:
 	case ECONNRESET:

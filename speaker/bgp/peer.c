@@ -153,11 +153,26 @@ static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 
 void bgp_peer_attempt_failed(struct bgp_peer *p, const char *detail, usec_t now)
 {
-	if (p->up || (strcmp(p->last_error, detail) == 0 && now < p->report_again_at))
+	char error[sizeof(p->last_error)];
+	/* The failed attempts are often only a consequence of the earlier cause. */
+	bool has_cause = *p->down_reason && !bgp_peer_has_conflict(p) &&
+			 strncmp(detail, p->down_reason, strlen(p->down_reason)) != 0;
+
+	snprintf(error, sizeof(error), "%s%s%s", has_cause ? p->down_reason : "",
+		 has_cause ? BGP_LAST_ATTEMPT : "", detail);
+	if (p->up || (strcmp(p->last_error, error) == 0 && now < p->report_again_at))
 		return;
-	snprintf(p->last_error, sizeof(p->last_error), "%s", detail);
+	strcpy(p->last_error, error);
 	p->report_again_at = now + REPORT_INTERVAL;
 	bgp_peer_event(p, BGP_EVENT_FAILED, "%s", detail);
+}
+
+void bgp_peer_open_rejected(struct bgp_peer *p, const char *detail)
+{
+	if (p->up)
+		return;
+	snprintf(p->down_reason, sizeof(p->down_reason), "%s", detail);
+	p->prefix_limit = p->bfd_failed = false;
 }
 
 /* A router identifies its neighbors by their source addresses, which the kernel may choose. */

@@ -67,6 +67,8 @@ struct bgp_shared_state {
 	struct bgp_events events;
 };
 
+#define BGP_LAST_ATTEMPT "; last attempt: "
+
 struct bgp_peer {
 	struct bgp_shared_state *shared;
 	struct bgp_peer_config cfg; /* strings owned */
@@ -105,9 +107,12 @@ struct bgp_peer {
 	usec_t accept_refilled;
 	unsigned accept_tokens;
 	struct bgp_counters counters;
-	char last_error[BGP_TEXT_MAX], last_notification[BGP_TEXT_MAX];
-	char down_reason[BGP_TEXT_MAX]; /* why the last session ended; "" while one is up */
-	bool bfd_failed;                /* BFD ended that session, on either side. */
+	char last_notification[BGP_TEXT_MAX];
+	/* Why the last session ended, or why an OPEN was rejected since; "" while one is up. */
+	char down_reason[BGP_TEXT_MAX];
+	/* That cause, followed by the error of the last attempt if it is another one. */
+	char last_error[2 * BGP_TEXT_MAX + sizeof(BGP_LAST_ATTEMPT)];
+	bool bfd_failed;        /* BFD ended the last session, on either side. */
 	bool prefix_limit;      /* The router ended that session because of its prefix limit. */
 	usec_t report_again_at; /* earliest time to report an unchanged last_error again */
 };
@@ -187,6 +192,8 @@ void bgp_peer_cease(struct bgp_peer *p, uint8_t subcode, const char *reason, use
 void bgp_peer_close_gracefully(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
 /* Records and reports why there is no session. Repeats are rate-limited. */
 void bgp_peer_attempt_failed(struct bgp_peer *p, const char *detail, usec_t now);
+/* Records why either side has rejected an OPEN. A router may close later connections silently. */
+void bgp_peer_open_rejected(struct bgp_peer *p, const char *detail);
 /* Describes a connection error for the user. `error` is a positive errno, or 0 for EOF. */
 void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int error,
 		       char out[BGP_TEXT_MAX]);

@@ -122,9 +122,6 @@ static const char *error_find(const struct bgp_peer *peer, const struct peer_sta
 		return peer->last_error;
 	if (peer->remote.family == IP_NONE)
 		return arena_printf(a, "no router found on interface %s", peer->cfg.interface);
-	/* The failed retries are often only a consequence of what ended the session. */
-	if (*peer->down_reason && strcmp(peer->down_reason, peer->last_error) != 0)
-		return arena_printf(a, "%s; last attempt: %s", peer->down_reason, peer->last_error);
 	return peer->last_error;
 }
 

@@ -345,6 +345,10 @@ static const char *session_fix(const struct cluster_session *session)
 	if (strcmp(status->reason, BGP_REASON_DUPLICATE_PEER) == 0)
 		return "delete one of the two BGPPeers, or give them nodeSelectors that do not "
 		       "overlap";
+	if (strcmp(status->reason, BGP_REASON_BFD_DOWN) == 0 &&
+	    strcmp(status->bfd_state, BGP_BFD_STATE_UP) == 0)
+		return "BFD is up again, so check the router's log; BIRD rejects a neighbor during "
+		       "its error wait time";
 	if (strcmp(status->reason, BGP_REASON_BFD_DOWN) == 0)
 		return "check the path to the router, and that UDP ports 3784 and 4784 pass in "
 		       "both directions";

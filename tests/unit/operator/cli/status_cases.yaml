@@ -236,7 +236,10 @@ cases:
         items:
           - metadata: {name: n1-tor-x, namespace: ns}
             status: {node: n1, peer: tor, state: Down, reason: BFDDown, lastError: the peer sent NOTIFICATION Cease/BFD Down}
-    names: ["Fix: check the path to the router"]
+          - metadata: {name: n2-tor-x, namespace: ns}
+            status: {node: n2, peer: tor, state: Down, reason: BFDDown, bfdState: Up, lastError: closed}
+    names: ["on n2: closed Fix: BFD is up again"]
+    contains: "Fix: check the path to the router"
   # BFD still has time to come up on n2.
   - id: bgp-without-bfd
     exit: 0

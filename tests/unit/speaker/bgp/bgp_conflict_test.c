@@ -269,7 +269,7 @@ static void test_reason_for_the_last_session_is_kept(void **state)
 		expect_sent(s, 0, "close");
 		assert_int_equal(s->peer->prefix_limit, cases[i].prefix_limit);
 		assert_non_null(strstr(s->peer->down_reason, "the peer sent NOTIFICATION"));
-		assert_int_equal(!strstr(s->peer->last_error, "neighbor"), cases[i].prefix_limit);
+		assert_null(strstr(s->peer->last_error, "neighbor"));
 		establish(s);
 		assert_true(!s->peer->prefix_limit && !*s->peer->down_reason);
 	}

@@ -520,6 +520,29 @@ static void test_connection_errors(void **state)
 			    "this node has no usable source address for 192.0.2.2");
 }
 
+/* BIRD closes the connections that follow a rejected OPEN without giving a reason. */
+static void test_later_errors_keep_the_cause(void **state)
+{
+	struct session *s = *state;
+
+	for (int is_sent = 0; is_sent < 2; is_sent++) {
+		restart(s);
+		connect_out(s);
+		s->remote.asn++;
+		if (is_sent)
+			receive_open(s, 0);
+		else
+			receive(s, 0, BGP_NOTIFICATION, "0202");
+		expect_sent(s, 0, is_sent ? "2/2 close" : "close");
+		connect_out(s);
+		bgp_peer_disconnected(s->peer, 0, 0, s->now);
+		assert_memory_equal(status(s).last_error, "AS mismatch", 11);
+		assert_string_equal(strstr(status(s).last_error, "; last attempt"),
+				    "; last attempt: 192.0.2.2 closed the connection in state "
+				    "OpenSent" SOURCE);
+	}
+}
+
 /* Checks that the connection fails after exactly `seconds`. */
 static void expect_timeout(struct session *s, int seconds, const char *sent, const char *event)
 {
@@ -551,6 +574,9 @@ static void test_timeouts(void **state)
 	establish(s);
 	expect_timeout(s, 90, "keepalive 4/0 close",
 		       "down: hold timer expired: no message from the peer for 90 s\n");
+	start_connecting(s); /* The settings have worked, so no hint blames them. */
+	expect_timeout(s, 10, "close",
+		       "failed: no reply from 192.0.2.2 port 179: down, filtered" SOURCE "\n");
 }
 
 static void test_configured_keepalive_interval(void **state)
@@ -601,6 +627,7 @@ int main(void)
 		SESSION_TEST(test_malformed_updates),
 		SESSION_TEST(test_received_notifications),
 		SESSION_TEST(test_connection_errors),
+		SESSION_TEST(test_later_errors_keep_the_cause),
 		SESSION_TEST(test_timeouts),
 		SESSION_TEST(test_configured_keepalive_interval),
 		SESSION_TEST(test_repeated_errors),

@@ -370,13 +370,11 @@ static void test_reasons(void **ctx)
 	set_session_state(lab, "tor-a", true, "");
 	run(lab, 60 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->reason, "NoGracefulRestart");
-	strcpy(p->down_reason, "too many routes");
 	p->prefix_limit = true;
 	p->bfd = BGP_BFD_DOWN;
 	set_session_state(lab, "tor-a", false, "refused");
 	run(lab, 60 * S);
 	expect(lab, "\"reason\":\"PrefixLimit\",\"duplicateOf\":null,\"bfdState\":\"Down\"");
-	expect(lab, "\"lastError\":\"too many routes; last attempt: refused\"");
 	p->prefix_limit = false;
 	p->foreign.state = BGP_FOREIGN_UNCONFIRMED;
 	set_session_state(lab, "tor-a", false, "curl");
