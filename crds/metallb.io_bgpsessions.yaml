@@ -64,7 +64,8 @@ spec:
                   that daemon. PrefixLimit: the router closed the session because it received too
                   many routes. BFDDown: BFD ended the last session. An established session has the
                   reason NoGracefulRestart if the BGPPeer enables graceful restart and the router
-                  does not. Later versions may add reasons.
+                  does not, or Flapping if it has been lost four times in the last 15 minutes. Later
+                  versions may add reasons.
                 type: string
               duplicateOf:
                 description: With the reason DuplicatePeer, the name of the BGPPeer that has the session.
