@@ -266,6 +266,10 @@ static void transition_report(struct vips *vips, const struct election_context *
 		conflict_taken_over(vips->ctx->responder, &vip->ip, c->now);
 	c->e->found_host = false;
 	last_move_set(c);
+	if (from == VIP_RELEASING) { /* The VIP has not left this node. */
+		free(c->e->moved_from);
+		c->e->moved_from = NULL;
+	}
 }
 
 static void proxy_macs_collect(const struct election_context *c, struct responder_entry *out)
