@@ -122,6 +122,15 @@ spec:
             summary: A BGP session is down.
             message: 'the BGP session between {{ $labels.pod }} and {{ $labels.peer }} has been down for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbbgpsessiondown
+        - alert: MetalLBBGPSessionFlapping
+          expr: group by (cluster, namespace, job, instance, peer, vrf) (metallb_bgp_session_flapping == 1)
+          keep_firing_for: 3m
+          labels:
+            severity: warning
+          annotations:
+            summary: A BGP session keeps being lost.
+            message: 'the speaker at {{ $labels.instance }} has lost its BGP session with {{ $labels.peer }} at least 4 times in 15 minutes'
+            runbook_url: docs/how-to/alerts.md#metallbbgpsessionflapping
         - alert: MetalLBServicePending
           expr: group by (cluster, namespace, job, service) (metallb_allocator_service_pending == 1)
           for: 1m

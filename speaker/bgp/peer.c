@@ -151,6 +151,13 @@ static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 	bgp_peer_event(p, BGP_EVENT_DOWN, "%s", detail);
 }
 
+static void flap_add(struct bgp_peer *p, usec_t now)
+{
+	for (size_t i = 1; i < BGP_FLAP_COUNT; i++)
+		p->flaps_expire[i - 1] = p->flaps_expire[i];
+	p->flaps_expire[BGP_FLAP_COUNT - 1] = now + BGP_FLAP_MINUTES * 60 * USEC_PER_SEC;
+}
+
 void bgp_peer_attempt_failed(struct bgp_peer *p, const char *detail, usec_t now)
 {
 	char error[sizeof(p->last_error)];
@@ -218,6 +225,8 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 	if (!reason && acts & BGP_ACT_NOTIFY)
 		reason = c->fsm.notify.detail;
 
+	if (acts & BGP_ACT_DOWN && p->enabled) /* not for a drain, an edit or a shutdown */
+		flap_add(p, now);
 	if (acts & BGP_ACT_DOWN)
 		session_down(p, reason ? reason : "closed", now);
 	else if (failed && reason && !p->is_fallback)
@@ -601,6 +610,7 @@ void bgp_peer_get_status(const struct bgp_peer *p, struct bgp_peer_status *out)
 		.state = best->fsm.state,
 		.since = best->fsm.since,
 		.last_transition = p->last_transition,
+		.flapping_until = p->flaps_expire[0],
 		.last_error = p->last_error,
 		.last_notification = p->last_notification,
 		.announced = p->rib.n_sent,

@@ -112,8 +112,10 @@ struct bgp_peer {
 	char down_reason[BGP_TEXT_MAX];
 	/* That cause, followed by the error of the last attempt if it is another one. */
 	char last_error[2 * BGP_TEXT_MAX + sizeof(BGP_LAST_ATTEMPT)];
-	bool bfd_failed;        /* BFD ended the last session, on either side. */
-	bool prefix_limit;      /* The router ended that session because of its prefix limit. */
+	bool bfd_failed;   /* BFD ended the last session, on either side. */
+	bool prefix_limit; /* The router ended that session because of its prefix limit. */
+	/* When each of the latest losses of the session stops counting as a flap, oldest first. */
+	usec_t flaps_expire[BGP_FLAP_COUNT];
 	usec_t report_again_at; /* earliest time to report an unchanged last_error again */
 };
 

@@ -29,7 +29,7 @@ static const struct {
 	{"metallb_bgp_total_received", "Messages received", COUNT(total_received)},
 };
 
-static struct metric *session_up, *announced, *pending, *families[ARRAY_SIZE(counters)];
+static struct metric *session_up, *flapping, *announced, *pending, *families[ARRAY_SIZE(counters)];
 
 static void families_init(void)
 {
@@ -39,6 +39,9 @@ static void families_init(void)
 		return;
 	session_up = metric_new(METRIC_GAUGE, "metallb_bgp_session_up",
 				"BGP session state (1 is established, 0 is down)", labels, NULL, 0);
+	flapping = metric_new(METRIC_GAUGE, "metallb_bgp_session_flapping",
+			      "1 if the session has been lost four times in the last 15 minutes",
+			      labels, NULL, 0);
 	announced = metric_new(METRIC_GAUGE, "metallb_bgp_announced_prefixes_total",
 			       "Prefixes advertised to the peer", labels, NULL, 0);
 	pending = metric_new(METRIC_GAUGE, "metallb_bgp_pending_prefixes_total",
@@ -62,6 +65,7 @@ static void peer_export(const struct bgp_peer_status *st)
 	const char *const labels[] = {peer, vrf, NULL};
 
 	metric_set(session_up, labels, st->state == BGP_ST_ESTABLISHED);
+	metric_set(flapping, labels, clock_now() < st->flapping_until);
 	metric_set(announced, labels, (double)st->announced);
 	metric_set(pending, labels, (double)st->pending);
 	for (size_t i = 0; i < ARRAY_SIZE(counters); i++) {
@@ -76,6 +80,7 @@ static void peer_export(const struct bgp_peer_status *st)
 static void families_clear(void)
 {
 	metric_clear(session_up);
+	metric_clear(flapping);
 	metric_clear(announced);
 	metric_clear(pending);
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)

@@ -40,6 +40,7 @@ struct desired_status {
 	const char *address, *vrf, *state, *reason, *duplicate_of, *bfd_state;
 	const char *last_error, *ipv4_error, *ipv6_error;
 	usec_t since;
+	usec_t expires_at; /* when the status changes without an event, or USEC_NEVER */
 };
 
 /* ---- inputs ---- */
@@ -141,7 +142,8 @@ static const char *reason_find(const struct bgp_peer *peer)
 }
 
 static struct desired_status desired_status(const struct bgp_peer *peer,
-					    const struct peer_state *ps, struct arena *a)
+					    const struct peer_state *ps, usec_t now,
+					    struct arena *a)
 {
 	static const char *const bfd_states[] = {
 		[BGP_BFD_UNUSED] = "",
@@ -153,17 +155,20 @@ static struct desired_status desired_status(const struct bgp_peer *peer,
 	struct bgp_peer_status st;
 
 	bgp_peer_get_status(peer, &st);
+	bool is_flapping = peer->up && now < st.flapping_until;
+
 	return (struct desired_status){
 		.address = *peer->cfg.unresolved ? "" : address_format(&st, a),
 		.vrf = st.vrf,
 		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED : not_established,
-		.reason = reason_find(peer),
+		.reason = is_flapping ? BGP_REASON_FLAPPING : reason_find(peer),
 		.duplicate_of = peer->duplicate_of,
 		.bfd_state = bfd_states[peer->bfd],
 		.last_error = error,
 		.ipv4_error = st.ipv4_error,
 		.ipv6_error = st.ipv6_error,
 		.since = ps->since,
+		.expires_at = is_flapping ? st.flapping_until : USEC_NEVER,
 	};
 }
 
@@ -295,11 +300,12 @@ static void write_status(const struct session_status *s, const char *key,
 			 usec_t now, struct write_request *step)
 {
 	struct peer_state *ps = table_find(&s->peers, key);
-	struct desired_status want = desired_status(peer, ps, step->arena);
+	struct desired_status want = desired_status(peer, ps, now, step->arena);
 	const struct api_object *owner = owner_find(s, &want);
 
 	if (status_matches(found, &want)) {
 		ps->due = 0;
+		step->requeue_at = want.expires_at;
 		return;
 	}
 	if (!owner) { /* An object without an owner would never be garbage-collected. */

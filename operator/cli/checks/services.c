@@ -382,6 +382,18 @@ static void check_graceful_restart(struct checker *ck, const struct bgp_session_
 			status->peer);
 }
 
+static void check_flapping(struct checker *ck, const struct bgp_session_status *status)
+{
+	if (strcmp(status->reason, BGP_REASON_FLAPPING) == 0)
+		check_report_on(
+			ck,
+			ABOUT(.peer = status->peer, .node = status->node, .label = status->node),
+			WARN, "check the link and the router's log, or relax tight timers",
+			"BGPPeer %s: session flapping on {}: lost at least %d times in %d minutes, "
+			"most recently: %s",
+			status->peer, BGP_FLAP_COUNT, BGP_FLAP_MINUTES, status->last_error);
+}
+
 static enum severity down_severity(const struct checker *ck, const struct cluster_session *down)
 {
 	if (ck->f->now - down->status->since >= SESSION_START_TIME)
@@ -446,6 +458,7 @@ void check_sessions(struct checker *ck)
 
 		if (s->state == SESSION_UP) {
 			n_up++;
+			check_flapping(ck, s->status);
 			check_bfd(ck, s->status);
 			check_graceful_restart(ck, s->status);
 		} else if (s->state == SESSION_UNCHECKED) {

@@ -5,7 +5,8 @@ import time
 
 import pytest
 
-from tests.e2e.bgp.bgp_lab import POOL4, peer, router_fixture, set_backend, wait_sessions  # noqa: F401
+from tests.e2e.bgp.bgp_lab import POOL4, drops, peer, router_fixture, set_backend, wait_sessions  # noqa: F401
+from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM, metrics_pods
 from tests.e2e.monitoring.prometheus import query_fixture  # noqa: F401
 
@@ -36,8 +37,18 @@ def test_alerts_only_on_faults(lab, router, query):
     assert alerts() == set(), "with a Service on layer 2 and BGP"
     assert len(query("metallb_k8s_client_config_loaded_bool == 1")) == len(lab.cluster.nodes) + 1
 
+    node, flapping = lab.cluster.nodes[0], "MetalLBBGPSessionFlapping"
+    for resets in range(1, 5):
+        assert flapping not in alerts() and "flapping" not in cli(lab.cluster, "status")[1]
+        frr.vtysh(f"clear bgp {node.plan.ip4}")
+        lab.wait(lambda: drops(frr, lab)[0] == resets, 10, "the reset")
+        wait_sessions(lab, frr)
+    lab.wait(lambda: alerts() == {flapping}, 60, "an alert between the flaps")
+    for command in ["status"], ["why", f"{lab.namespace}/web"]:
+        wait_output(lab, command, 0, f"session flapping on {node.name}: ", "Administrative Reset")
+
     frr.kill()
-    lab.wait(lambda: alerts() == {"MetalLBBGPSessionDown"}, 60, "an alert for the BGP sessions")
+    lab.wait(lambda: alerts() == {flapping, "MetalLBBGPSessionDown"}, 60, "an alert for the BGP sessions")
 
 
 @pytest.mark.full

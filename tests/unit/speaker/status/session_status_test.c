@@ -370,6 +370,13 @@ static void test_reasons(void **ctx)
 	set_session_state(lab, "tor-a", true, "");
 	run(lab, 60 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->reason, "NoGracefulRestart");
+	p->flaps_expire[0] = lab->now + 90 * S;
+	set_session_state(lab, "tor-a", true, "");
+	for (int i = 0; i < 2; i++) {
+		run(lab, 60 * S);
+		assert_string_equal(session(lab, "node1-tor-a-")->reason,
+				    i ? "NoGracefulRestart" : "Flapping");
+	}
 	p->prefix_limit = true;
 	p->bfd = BGP_BFD_DOWN;
 	set_session_state(lab, "tor-a", false, "refused");
