@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Records Kubernetes Events. Like client-go, the recorder counts duplicates, aggregates similar
- * Events and rate-limits per object. Delivery is best effort: a write is retried a few times, then
- * logged and dropped.
+ * Events and rate-limits per object. While the API server is unavailable, a bounded queue keeps the
+ * Events in memory. An Event that the server rejects is logged and dropped.
  */
 #ifndef METALLB_KUBE_EVENT_H
 #define METALLB_KUBE_EVENT_H
@@ -16,6 +16,11 @@ struct kube_event_object {
 	const char *ns, *name, *uid;   /* ns NULL or "": cluster-scoped */
 	const char *resource_version;  /* or NULL */
 	const char *event_annotations; /* a JSON object for the Event's metadata, or NULL */
+	/*
+	 * The monotonic time of an occurrence that gets an Event of its own, without counting,
+	 * aggregation or rate limit. 0 for any other.
+	 */
+	usec_t distinct_at;
 };
 
 /*

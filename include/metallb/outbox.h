@@ -32,6 +32,7 @@ struct outbox_item {
 	const char *object; /* "namespace/name" */
 	const char *reason;
 	const char *annotations; /* a JSON object, or NULL */
+	usec_t distinct_at;      /* see struct kube_event_object */
 	bool warning;
 	/* OUTBOX_METRIC */
 	enum outbox_metric metric;
@@ -73,8 +74,11 @@ usec_t outbox_repeat_interval(const char *object);
 #define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved */
 /* On every nodeAssigned Event of layer 2. */
 #define EVENT_PREVIOUS_NODE "metallb.io/previous-node"
-/* Sets those annotations on the Event that was queued last. The strings are copied. */
-void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node);
+/*
+ * Sets those annotations on the Event that was queued last. The strings are copied. With a previous
+ * node, the Event is a move at the monotonic time `at`, and is never merged with another.
+ */
+void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node, usec_t at);
 /* Queues a metric update. The label is copied. */
 void outbox_metric(struct outbox *box, enum outbox_metric metric, const char *label, double value);
 /*

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/layer2/vips.h"
 #include "speaker/plan/services_impl.h"
 
@@ -52,6 +53,29 @@ static void assigned_event_schedule(const struct services *s, const char *key,
 	kube_queue_add_after(s->ctx->services, key, applied->event_at);
 }
 
+/*
+ * Returns the previous owner of the VIP that this node has gained last, or "", and sets *cause. A
+ * move from before the Service could be announced belongs to another Service that shares the VIP.
+ */
+static const char *previous_owner(const struct services *s, const char *key,
+				  const struct announce_decision *d, const char **cause)
+{
+	const struct service_state *state = table_find(&s->states, key);
+	usec_t latest = state->first_announcement - RULES_WAIT;
+	const char *from = "";
+
+	*cause = "";
+	for (size_t i = 0; i < d->l2.n_ips; i++) {
+		const struct vip *vip = vips_find(s->ctx->vips, &d->ips[i]);
+
+		if (d->l2.ips[i].reason != ANNOUNCE_YES || vip->since < latest)
+			continue;
+		latest = vip->since;
+		from = vips_last_move(s->ctx->vips, &d->ips[i], cause);
+	}
+	return from;
+}
+
 void services_report_pending(const struct services *s, const char *key,
 			     struct applied_decision *applied, usec_t now)
 {
@@ -61,14 +85,12 @@ void services_report_pending(const struct services *s, const char *key,
 		kube_queue_add_after(s->ctx->services, key, applied->event_at);
 		return;
 	}
-	const char *from = applied->pending_event,
-		   *cause = *from ? "a split brain was resolved" : "";
+	const char *from = applied->pending_event, *cause = "a split brain was resolved";
 
-	for (size_t i = 0; !*from && i < applied->d.l2.n_ips; i++)
-		if (applied->d.l2.ips[i].reason == ANNOUNCE_YES)
-			from = vips_last_move(s->ctx->vips, &applied->d.ips[i], &cause);
+	if (!*from)
+		from = previous_owner(s, key, &applied->d, &cause);
 	assigned_event_emit(s, key, ANNOUNCE_LAYER2);
-	outbox_annotate(s->ctx->outbox, cause, from);
+	outbox_annotate(s->ctx->outbox, cause, from, applied->event_at - ASSIGNED_EVENT_DELAY);
 	free(applied->pending_event);
 	applied->pending_event = NULL;
 }

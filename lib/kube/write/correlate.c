@@ -7,6 +7,8 @@
  * - Deduplication: an identical Event increments the count of the existing Event.
  * - Rate limiting: each object gets a burst of 25 Events, then one every five minutes.
  *
+ * A distinct occurrence is exempt from all three.
+ *
  * Each rule uses a bounded LRU cache keyed by a hash of those fields.
  */
 #include "lib/kube/write/correlate.h"
@@ -272,13 +274,17 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 		"%s/%s/%s/%s/%s", object->resource->group, object->resource->plural,
 		object->ns ? object->ns : "", object->name, object->uid ? object->uid : "");
 	_cleanup_free_ char *similar = xasprintf("%s\n%s\n%s", involved, type, reason);
-	_cleanup_free_ char *same = xasprintf("%s\n%s", similar, message);
-	bool combined = is_combined(k, now, hash_of(similar), message);
+	bool distinct = object->distinct_at != 0;
+	_cleanup_free_ char *same =
+		distinct ? xasprintf("%u", k->serial) : xasprintf("%s\n%s", similar, message);
+	bool combined = !distinct && is_combined(k, now, hash_of(similar), message);
 	uint64_t key = hash_of(combined ? similar : same);
 	struct kube_event *e;
 	struct recorded_event *rec;
 
-	if (!take_token(k, now, hash_of(involved)))
+	if (distinct)
+		wall -= now - object->distinct_at;
+	else if (!take_token(k, now, hash_of(involved)))
 		return NULL;
 	rec = lru_find(&k->recorded, key);
 	if (!rec)

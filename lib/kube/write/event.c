@@ -7,6 +7,7 @@
 
 #include <ev.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "lib/kube/write/correlate.h"
 #include "metallb/json.h"
@@ -15,10 +16,15 @@
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 
-#define WRITES_MAX  8    /* concurrent writes */
-#define WAITING_MAX 2048 /* queued Events */
-#define TRIES_MAX   5
-#define RETRY_DELAY (2 * USEC_PER_SEC) /* doubles with each retry */
+#define WRITES_MAX    8    /* concurrent writes */
+#define WAITING_MAX   2048 /* queued Events */
+#define CONFLICTS_MAX 5
+/* After a failed write, the recorder waits this long, and then sends only one write at a time. */
+#define FAILURE_PAUSE (1 * USEC_PER_SEC)
+/* Between the attempts of one Event, so that one that always fails does not slow the others. */
+#define RETRY_DELAY (10 * USEC_PER_SEC)
+/* An API server that has just started rejects requests until it has loaded the credentials. */
+#define STARTUP_TIME (60 * USEC_PER_SEC)
 
 /* A pending Event. The job ends when the latest count is written or the write is abandoned. */
 struct job {
@@ -27,7 +33,7 @@ struct job {
 	struct kube_event *event; /* marked busy while the job exists */
 	struct kube_call *call;
 	unsigned count; /* the Event count in the in-flight write */
-	unsigned tries;
+	unsigned conflicts;
 	usec_t due;
 };
 
@@ -37,6 +43,8 @@ struct kube_recorder {
 	char *component, *host;
 	struct list waiting, writing;
 	size_t n_waiting, n_writing;
+	usec_t paused_until;   /* 0 unless the last write has failed and will be retried */
+	usec_t starting_until; /* STARTUP_TIME after the server was last unavailable */
 	struct log_limit full;
 	ev_timer timer;
 };
@@ -99,11 +107,16 @@ static void job_wait(struct job *j, usec_t due)
 	r->n_waiting++;
 }
 
-/* Transport errors, throttling and server errors are retryable. */
-static bool may_retry(const struct job *j, const struct kube_result *result)
+/* Transport errors, throttling and server errors say nothing about the Event. */
+static bool is_unavailable(const struct kube_result *result)
 {
-	return j->tries < TRIES_MAX &&
-	       (result->status == 0 || result->status == 429 || result->status >= 500);
+	return result->status == 0 || result->status == 429 || result->status >= 500;
+}
+
+static bool may_retry(const struct kube_recorder *r, const struct kube_result *result, usec_t now)
+{
+	return is_unavailable(result) ||
+	       ((result->status == 401 || result->status == 403) && now < r->starting_until);
 }
 
 /* Reports whether the write failed because the namespace is terminating, which is harmless. */
@@ -119,13 +132,16 @@ static void on_written(void *user, const struct kube_result *result)
 	struct job *j = user;
 	struct kube_recorder *r = j->recorder;
 	struct kube_event *e = j->event;
+	usec_t now = clock_now();
 
 	j->call = NULL;
 	r->n_writing--;
 	if (result->ok) {
 		e->written = j->count;
-		j->tries = 0;
+		r->paused_until = 0;
 	}
+	if (is_unavailable(result))
+		r->starting_until = now + STARTUP_TIME;
 	if (result->ok && e->count == e->written) {
 		job_end(j);
 	} else if (result->ok) {
@@ -133,15 +149,16 @@ static void on_written(void *user, const struct kube_result *result)
 	} else if (result->status == 404 && e->written > 0) {
 		e->written = 0; /* The Event has expired; recreate it. */
 		job_wait(j, 0);
-	} else if (result->status == 409 && e->written == 0 && j->tries <= TRIES_MAX) {
+	} else if (result->status == 409 && e->written == 0 && j->conflicts++ < CONFLICTS_MAX) {
 		e->written = 1; /* An earlier create succeeded, but its response was lost. */
 		job_wait(j, 0);
-	} else if (may_retry(j, result)) {
-		job_wait(j, clock_now() + (RETRY_DELAY << j->tries) + result->retry_after);
 	} else if (is_namespace_terminating(result)) {
 		log_debug("kube: dropped Event in terminating namespace", "object", e->name,
 			  "reason", e->reason, NULL);
 		job_end(j);
+	} else if (may_retry(r, result, now)) {
+		r->paused_until = now + MAX(FAILURE_PAUSE, result->retry_after);
+		job_wait(j, now + RETRY_DELAY);
 	} else {
 		log_limited(LOG_WARN, "kube: failed to write Event", "object", e->name, "reason",
 			    e->reason, "error", result->message, NULL);
@@ -162,7 +179,6 @@ static void job_write(struct job *j)
 	list_add_tail(&r->writing, &j->in_recorder);
 	r->n_waiting--;
 	r->n_writing++;
-	j->tries++;
 	j->count = e->count;
 	if (e->written)
 		j->call = kube_client_patch(r->client, &ref, KUBE_PATCH_STRATEGIC, text, NULL,
@@ -179,10 +195,14 @@ static void pump(struct kube_recorder *r)
 	usec_t now = clock_now(), due = USEC_NEVER;
 	struct list *pos, *tmp;
 
+	if (now < r->paused_until) {
+		loop_timer_at(loop, &r->timer, r->paused_until);
+		return;
+	}
 	list_for_each_safe (pos, tmp, &r->waiting) {
 		struct job *j = container_of(pos, struct job, in_recorder);
 
-		if (r->n_writing == WRITES_MAX)
+		if (r->n_writing >= (r->paused_until ? 1 : WRITES_MAX))
 			break; /* on_written() calls pump() again */
 		if (j->due <= now)
 			job_write(j);

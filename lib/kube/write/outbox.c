@@ -61,12 +61,13 @@ usec_t outbox_repeat_interval(const char *object)
 	return (usec_t)(600 + hash_text(HASH_START, object) % 300) * USEC_PER_SEC;
 }
 
-void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node)
+void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node, usec_t at)
 {
 	_cleanup_(buf_fini) struct buf json = {0};
 
 	json_write(&json, "{%s:%s, %s:%s}", EVENT_CAUSE, cause, EVENT_PREVIOUS_NODE, previous_node);
 	box->items[box->n - 1].annotations = arena_strdup(box->arena, buf_str(&json));
+	box->items[box->n - 1].distinct_at = *previous_node ? at : 0;
 }
 
 void outbox_metric(struct outbox *box, enum outbox_metric metric, const char *label, double value)

@@ -14,7 +14,8 @@ static void event_write(const struct outbox_sink *sink, const struct outbox_item
 	_cleanup_free_ char *key = xstrdup(item->object);
 	struct kube_event_object involved = {.resource = cache_resource(item->kind),
 					     .uid = "",
-					     .event_annotations = item->annotations};
+					     .event_annotations = item->annotations,
+					     .distinct_at = item->distinct_at};
 
 	if (obj) {
 		involved.uid = obj->meta.uid;

@@ -79,10 +79,32 @@ static void existing_event_is_patched(void **state)
 	kube_recorder_free(r);
 }
 
+/* An API server that has just started denies requests. Later, a denial is final. */
+static void denial_after_an_outage_is_retried(void **)
+{
+	struct kube_event_object service = {&kube_services, "default", "web", "uid", NULL};
+	struct kube_recorder *r = kube_recorder_new(NULL, "test", NULL);
+
+	kube_recorder_event(r, &service, "Normal", "Reason", "denied");
+	respond("create", 403);
+	assert_false(ev_run(ev_default_loop(0), EVRUN_NOWAIT));
+	kube_recorder_event(r, &service, "Normal", "Reason", "first");
+	respond("create", 0);
+	kube_recorder_event(r, &service, "Normal", "Reason", "second");
+	assert_string_equal(pending.verb, "");
+	while (!*pending.verb)
+		ev_run(ev_default_loop(0), EVRUN_ONCE);
+	respond("create", 403);
+	kube_recorder_event(r, &service, "Normal", "Reason", "third");
+	assert_string_equal(pending.verb, "");
+	kube_recorder_free(r);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(existing_event_is_patched),
+		cmocka_unit_test(denial_after_an_outage_is_retried),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
