@@ -9,7 +9,7 @@ resources:
 configMapGenerator:
   - name: metallb-dashboard
     files:
-      - dashboard.json
+      - metallb-c.json=dashboard.json # Grafana's sidecar writes the keys of all ConfigMaps to one directory.
 generatorOptions:
   disableNameSuffixHash: true
   labels:
