@@ -104,8 +104,9 @@ static void report_forbidden(struct checker *ck, uint64_t read)
 		if (!(read & FACT_BIT(fact)) || !ck->f->results[fact].forbidden)
 			continue;
 		check_report_on(ck, ABOUT(.label = fact_sources[fact].label), UNKNOWN,
-				"ask an administrator for get, list and watch permissions, or use "
-				"another --context",
+				"ask an administrator for get, list and watch permissions, as in "
+				"the ClusterRole metallb-system:viewer (Helm: RELEASE:viewer), or "
+				"use another --context",
 				"no permission to read {}");
 		ck->reported |= FACT_BIT(fact);
 	}

@@ -130,7 +130,8 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 	if (leaves_frr && m->new_backend == BACKEND_NATIVE)
 		check_report(
 			m->ck, WARN,
-			"select the frr backend (spec.bgpBackend of the MetalLB resource)",
+			"select the frr backend with spec.bgpBackend of the MetalLB resource (Helm "
+			"value: speaker.frr.enabled)",
 			"BGPPeer %s: the native backend has different defaults from FRR for the "
 			"hold time, LOCAL_PREF and TTL",
 			name);
@@ -277,13 +278,13 @@ static void check_class(struct checker *ck)
 	json_for_each (ck->f->results[FACT_SERVICES].value, o)
 		if (json_is(kube_json_get(o, "spec"), "type", "LoadBalancer") &&
 		    json_is(kube_json_get(o, "spec"), "loadBalancerClass", class))
-			check_report(
-				ck, WARN,
-				"set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
-				"--lb-class",
-				"Service %s/%s would only be served with load balancer class "
-				"\"%s\"",
-				kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), class);
+			check_report(ck, WARN,
+				     "set loadBalancerClass in the Helm values or the MetalLB "
+				     "resource to MetalLB's --lb-class",
+				     "Service %s/%s would only be served with load balancer class "
+				     "\"%s\"",
+				     kube_meta_str(o, "namespace"), kube_meta_str(o, "name"),
+				     class);
 }
 
 /* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */

@@ -284,7 +284,9 @@ void check_ports(struct checker *ck)
 
 #define KEPT_PAUSE_MAX_MS 5000 /* the longest pause that flow forwarding bridges */
 #define FIX_KEEP          "unset dataPlane.enabled and dataPlane.keepConnections if they are false"
-#define FIX_TIMEOUT       "raise speakerConfig.heartbeatTimeout above the pause"
+#define FIX_TIMEOUT                                                                                \
+	"raise speaker.settings.heartbeatTimeout (Helm) or speakerConfig.heartbeatTimeout "        \
+	"(MetalLB resource) above the pause"
 
 static const char *pause_fix(const struct facts *f, int pause_ms)
 {

@@ -64,9 +64,10 @@ static const char *unavailable_reason(const struct features *f, enum feature_id 
 				  : id == FEATURE_BYPASS && f->mode == DATAPLANE_DEFAULT;
 
 	if (!by_default && forwards_flows && f->flows != FLOWS_ALWAYS)
-		return "spec.dataPlane.keepConnections of the MetalLB resource is not true";
+		return "dataPlane.keepConnections is not true in the Helm values or the MetalLB "
+		       "resource";
 	if (!by_default && f->mode != DATAPLANE_FULL)
-		return "spec.dataPlane.enabled of the MetalLB resource is not true";
+		return "dataPlane.enabled is not true in the Helm values or the MetalLB resource";
 	if (f->unavailable || (by_default && f->bypassed))
 		return f->unavailable ?: f->bypassed;
 	if (!forwards_flows)

@@ -99,7 +99,7 @@ def test_spread_requires_keep_connections(lab):
     lab.l2(spreadConnections=True)
     condition = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
     print(condition["message"])
-    assert "spec.dataPlane.keepConnections of the MetalLB resource is not true" in condition["message"]
+    assert "dataPlane.keepConnections is not true in the Helm values or the MetalLB resource" in condition["message"]
     lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
     lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
 

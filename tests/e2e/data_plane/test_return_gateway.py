@@ -390,7 +390,7 @@ def test_removal(lab):
     for node in nodes:
         assert not entries(node) and "metallb" not in node.ns.run(["nft", "list", "tables"]).stdout
     assert "blackhole" in nodes[0].ns.run(["ip", "route", "show", "table", "7900"]).stdout
-    wait_doctor(lab, "replies do not use the return gateway: spec.dataPlane.enabled")
+    wait_doctor(lab, "replies do not use the return gateway: dataPlane.enabled")
     set_data_plane(lab.cluster, True, keep_connections=True)
     use_gateways(lab)
 

@@ -235,7 +235,7 @@ cases:
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
     findings: ["note pauses: n2 did not reply for up to 2.1 s"]
-    fix: &raise-timeout raise speakerConfig.heartbeatTimeout above the pause
+    fix: &raise-timeout raise speaker.settings.heartbeatTimeout (Helm) or speakerConfig.heartbeatTimeout (MetalLB resource) above the pause
   - id: paused-node-without-keep-connections
     facts:
       <<: *paused-node
@@ -244,7 +244,7 @@ cases:
           - <<: *speaker
             spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=false], env: [{name: METALLB_PASSWORDS_SECRET, value: p}]}]}}}
     findings: [note pauses]
-    fix: unset dataPlane.enabled and dataPlane.keepConnections if they are false, or raise speakerConfig.heartbeatTimeout above the pause
+    fix: unset dataPlane.enabled and dataPlane.keepConnections if they are false, or raise speaker.settings.heartbeatTimeout (Helm) or speakerConfig.heartbeatTimeout (MetalLB resource) above the pause
   - id: paused-node-with-an-ebpf-proxy
     facts: {<<: *paused-node, daemonsets: {items: [*speaker, {metadata: {name: cilium}}]}}
     findings: [note pauses, note pod-readiness]

@@ -337,17 +337,19 @@ static void test_settings(void **state)
 	assert_string_equal(problems(&f, false), "");
 
 	features_init(&f, DATAPLANE_OFF, FLOWS_ALWAYS);
-	assert_string_equal(problems(&f, false),
-			    "KeepConnections: "
-			    "spec.dataPlane.enabled of the MetalLB resource is not true");
+	assert_string_equal(
+		problems(&f, false),
+		"KeepConnections: "
+		"dataPlane.enabled is not true in the Helm values or the MetalLB resource");
 
 	features_init(&f, DATAPLANE_FULL, FLOWS_OFF);
 	features_set_nodes(&f, &all_alive, true, START);
 	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, false), "");
-	assert_string_equal(problems(&f, true),
-			    "SpreadConnections: "
-			    "spec.dataPlane.keepConnections of the MetalLB resource is not true");
+	assert_string_equal(
+		problems(&f, true),
+		"SpreadConnections: "
+		"dataPlane.keepConnections is not true in the Helm values or the MetalLB resource");
 }
 
 static void test_default_bypass(void **state)
@@ -384,7 +386,7 @@ static void test_default_bypass(void **state)
 	}
 
 	features_init(&f, DATAPLANE_DEFAULT, FLOWS_ALWAYS);
-	assert_non_null(strstr(problems(&f, false), "KeepConnections: spec.dataPlane.enabled"));
+	assert_non_null(strstr(problems(&f, false), "KeepConnections: dataPlane.enabled"));
 }
 
 /* Forwarding on demand has a table only while it has work, and never reports a fault. */
