@@ -48,7 +48,7 @@ add_executable(kubectl-metallb client/connection.c client/kubectl.c client/names
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c
   main.c model/fetch.c model/fetch_admission.c model/fetch_service.c model/watch.c command/options.c
   plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
-  validate/validate.c wait/wait.c why/explain.c why/probe.c why/why.c
+  validate/validate.c wait/wait.c why/explain.c why/probe.c why/redirect.c why/why.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_output cli_model_core
   legacy_config_core render_core registration_core cli_apply_core operator_core announce config api yaml

@@ -12,6 +12,7 @@
 
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/why/redirect.h"
 
 #define TIMEOUT (1600 * USEC_PER_MSEC) /* for the SYN or FIN, and a retransmission */
 /* Between the connections to one port, so that they do not overflow a short listen queue. */
@@ -197,7 +198,10 @@ static void add_follow_ups(const struct cluster *cl, const struct cluster_servic
 	_cleanup_(table_fini) struct table seen = {0};
 	const char *vip = kube_json_str(failed, "address");
 	int node_port = json_object_get_int(kube_json_get(failed, "nodePort"));
+	struct ip to, hop = ip_parse(vip, &to) ? redirect_find(&to) : (struct ip){0};
 
+	if (hop.family)
+		json_set(failed, "{'redirect':%s}", ip_format(&hop, (char[IP_STR_MAX]){0}));
 	for (size_t i = 0; i < service->n_announcements && table_count(&seen) < NODES_MAX; i++) {
 		const char *node = service->announcements[i].status->node;
 		const struct node *found = table_find(&cl->node_by_name, node);

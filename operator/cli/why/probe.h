@@ -20,7 +20,7 @@
  * them that got only the reset, and `failed` all others. A count of 0 is absent. The result is
  * "connected" if none failed, and otherwise the first error: "refused", "no reply", "no reply after
  * the handshake" or another text. It is absent if no socket could be opened. `source` is the local
- * IP.
+ * IP. A failed port has `redirect` if this machine has cached a next hop; see why/redirect.h.
  */
 json_object *probe_service(const struct cluster *cl, const struct cluster_service *service);
 

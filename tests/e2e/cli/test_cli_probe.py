@@ -19,7 +19,7 @@ import pytest
 from tests.cluster.api import path_of
 from tests.cluster.cni import rules
 from tests.e2e.bgp.bfd_lab import PROFILE, router_fixture  # noqa: F401
-from tests.e2e.bgp.bgp_lab import POOL4, peer, set_backend
+from tests.e2e.bgp.bgp_lab import POOL4, peer, set_backend, statuses
 from tests.e2e.bgp.frrk8s_lab import CRD, crd_apply, set_external, set_internal
 from tests.e2e.cli.outages import EXCLUDE, operator_down, status_head, strict_arp_off, webhook_down
 from tests.e2e.cli.plugin import PROGRAM
@@ -707,6 +707,25 @@ def test_stateful_router(scene):
             assert [bool(s.client.curl(vip, timeout=1)) for vip in s.vips] == [action == "accept"] * 2
             result = s.why("--probe")
         assert result.returncode == status and f"{s.vips[0]}:80, [{s.vips[1]}]:80 {text}" in words(result.stdout), result.stdout
+
+
+def test_redirect_to_a_former_node(scene):
+    """The client is in the nodes' subnet, so the router redirects it to the node of the pod, which then moves."""
+    s = scene(True, **LOCAL)
+    router, s.client = s.client, s.lab.cluster.client("redirected")
+    s.sysctl(router, "net.ipv4.ip_forward", 1, 0)
+    s.client.ns.sysctls({f"net.ipv4.conf.{name}.accept_redirects": 1 for name in ("all", "eth0")})
+    s.client.ns.ip(f"route replace {s.vip} via {router.ip4}")
+    # Over a veth, the redirect for a TCP segment arrives while the socket is still locked, and is ignored.
+    script = f"ping -c1 -W1 {s.vip}; ip route get {s.vip}"
+    s.lab.wait(lambda: "redirected" in s.client.run(["sh", "-c", script]).stdout, TIMEOUT, "the redirect")
+    old = s.lab.cluster.pods(s.lab.namespace, app="web")[0]["spec"]["nodeName"]
+    new = next(node.name for node in s.nodes if node.name != old)
+    s.patch("Deployment", "web", template={"spec": {"nodeName": new}})
+    s.lab.wait(lambda: list(statuses(s.lab)) == [new] and router.curl(s.vip, timeout=1) and not s.has_reply(), TIMEOUT, "the move")
+    assert f"an ICMP redirect sends it to {old}, " in words(s.why("--probe").stdout)
+    s.client.ns.ip("route flush cache")
+    assert s.why("--probe").returncode == 0
 
 
 @contextlib.contextmanager
