@@ -110,13 +110,13 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 				certain ? "is announced on another subnet"
 					: "may be unreachable from its subnet",
 				owner->node, neighbor);
-	} else if (routed &&
-		   (pool->n_l2advs == 0 || (cl->health.n_replacing == 0 && !service->is_new))) {
-		/* For a new VIP or speaker pod, the owner's status may merely be missing. */
+	} else if (routed) {
 		_cleanup_(buf_fini) struct buf fault = {0}, invalid = {0};
 		_cleanup_(fix_fini) struct fix fix = {0};
 
 		if (!cluster_explain_vip_fault(cl, &(struct strs){&vip, 1}, &fault, &fix)) {
+			if (pool->n_l2advs > 0 && (cl->reports_lag || service->is_new))
+				return; /* The owner's status may merely be missing. */
 			cluster_explain_invalid(cl, INVALID_L2ADV, pool->name, &invalid, &fix);
 			buf_add_str(
 				&fix.text,
@@ -296,7 +296,12 @@ void check_announced(struct checker *ck)
 					"read those of {}");
 			continue;
 		}
-		if (service->state == SERVICE_STATE_NO_ENDPOINT)
+		if (service->is_unreported)
+			check_report_on(ck, ABOUT(.service = service->key, .label = service->key),
+					WAIT, NULL,
+					"{} has no current report: a speaker is restarting or "
+					"catching up");
+		if (service->state == SERVICE_STATE_NO_ENDPOINT || service->is_unreported)
 			check_live_endpoint(ck, service);
 		if (service->state != SERVICE_STATE_UNANNOUNCED &&
 		    service->state != SERVICE_STATE_ANNOUNCED)

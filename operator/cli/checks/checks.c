@@ -105,8 +105,7 @@ static void report_forbidden(struct checker *ck, uint64_t read)
 			continue;
 		check_report_on(ck, ABOUT(.label = fact_sources[fact].label), UNKNOWN,
 				"ask an administrator for get, list and watch permissions, as in "
-				"the ClusterRole metallb-system:viewer (Helm: RELEASE:viewer), or "
-				"use another --context",
+				"the ClusterRole metallb-system:viewer (Helm: RELEASE:viewer)",
 				"no permission to read {}");
 		ck->reported |= FACT_BIT(fact);
 	}

@@ -166,7 +166,7 @@ static void scope_init(struct scope *scope, const struct cluster *cl,
 		for (size_t k = 0; k < status->peers.n; k++)
 			table_set(&scope->peers, status->peers.items[k], scope);
 	}
-	scope->announced = cluster_is_served(service);
+	scope->announced = cluster_is_served(service) || service->is_unreported;
 	scope->has_pool |= service->n_announcements > 0;
 	scope_add_serving(scope, cl, service, false);
 	if (table_count(&scope->serving) == 0)

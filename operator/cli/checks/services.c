@@ -17,7 +17,6 @@
 #define BFD_START_TIME (15 * USEC_PER_SEC)
 /* A router can reject a new speaker briefly, and frr-k8s needs about 10 s to hand over a session.
  */
-#define SESSION_START_TIME (20 * USEC_PER_SEC)
 
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
@@ -396,6 +395,8 @@ static void check_flapping(struct checker *ck, const struct bgp_session_status *
 
 static enum severity down_severity(const struct checker *ck, const struct cluster_session *down)
 {
+	if (down->is_restarting)
+		return WAIT;
 	if (ck->f->now - down->status->since >= SESSION_START_TIME)
 		return BAD;
 	if (facts_unread(ck->f) & FACT_BIT(FACT_PODS))

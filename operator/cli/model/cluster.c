@@ -102,22 +102,23 @@ static bool is_ready_speaker(const struct cluster *cl, json_object *pod)
 static void find_speakers(struct cluster *cl)
 {
 	json_object *pods = cl->docs.has_pod_list ? cl->f->results[FACT_PODS].value : NULL;
-	const char **names =
-		arena_calloc(cl->arena, json_count(pods) + cl->n_nodes + 1, sizeof(*names));
+	size_t max = json_count(pods) + cl->n_nodes + table_count(&cl->health.nodes) + 1;
+	const char **names = arena_calloc(cl->arena, max, sizeof(*names));
 	size_t n = 0;
 
-	cl->speaker_starts = arena_calloc(cl->arena, json_count(pods) + 1, sizeof(usec_t));
-	json_for_each (pods, pod) {
-		if (!is_ready_speaker(cl, pod))
-			continue;
-		names[n++] = json_str_at(pod, "spec", "nodeName");
-		if (clock_parse_rfc3339(kube_meta_str(pod, "creationTimestamp"),
-					&cl->speaker_starts[cl->n_speaker_starts]))
-			cl->n_speaker_starts++;
-	}
+	json_for_each (pods, pod)
+		if (is_ready_speaker(cl, pod))
+			names[n++] = json_str_at(pod, "spec", "nodeName");
 	for (size_t i = 0; i < cl->n_nodes && !pods; i++)
 		names[n++] = cl->nodes[i]->obj.meta.name;
 	cl->speakers = strs_sorted(cl->arena, &(struct strs){names, n});
+	table_for_each (&cl->health.nodes, e) {
+		const struct reported_health *rh = e->value;
+
+		if (rh->restarting && !cluster_has_speaker(cl, rh->name))
+			names[n++] = rh->name;
+	}
+	cl->members = strs_sorted(cl->arena, &(struct strs){names, n});
 }
 
 bool cluster_has_speaker(const struct cluster *cl, const char *node)
@@ -227,6 +228,10 @@ static void add_events(struct cluster *cl)
 		/* The API server lets a tenant's Event refer to an object in another namespace. */
 		if (!service || strcmp(kube_meta_str(event, "namespace"), ns) != 0)
 			continue;
+		/* An earlier Service of this name has another UID. */
+		if (!json_is(kube_json_get(event, "involvedObject"), "uid",
+			     service->svc->obj.meta.uid))
+			continue;
 		if (!service->events)
 			service->events = json_new("[]");
 		json_append(service->events, "%p", json_object_get(event));
@@ -255,6 +260,7 @@ static void add_statuses(struct cluster *cl, enum api_kind kind)
 		struct cluster_service *service =
 			cluster_find_service(cl, all[i]->service_namespace, all[i]->service_name);
 
+		cl->reports_lag |= cluster_is_recent(cl, all[i]->obj.meta.created);
 		if (!service || !cluster_status_is_live(cl, all[i]))
 			continue;
 		ARRAY_GROW(service->announcements, service->n_announcements,
@@ -352,8 +358,9 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	build_config(cl);
 	cluster_collect_network(cl, &cl->network);
 	network_ips_sort(&cl->network);
-	find_speakers(cl);
 	cluster_health_init(&cl->health, f);
+	cl->reports_lag = cl->health.has_changed;
+	find_speakers(cl);
 	cluster_load_foreign(cl);
 	cluster_load_retained(cl);
 	cluster_load_sessions(cl);
@@ -366,8 +373,13 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	for (size_t i = 0; i < cl->n_services; i++)
 		cluster_drop_superseded(cl, &cl->services[i]);
 	cluster_add_shared(cl);
-	for (size_t i = 0; i < cl->n_services; i++)
-		cl->services[i].state = evaluate_state(cl, &cl->services[i]);
+	for (struct cluster_service *s = cl->services; s < cl->services + cl->n_services; s++) {
+		s->state = evaluate_state(cl, s);
+		s->is_unreported =
+			s->state == SERVICE_STATE_UNANNOUNCED && cluster_awaits_report(cl, s);
+		if (s->is_unreported)
+			s->state = SERVICE_STATE_UNKNOWN;
+	}
 	return cl;
 }
 

@@ -23,7 +23,7 @@ enum service_state {
 	SERVICE_STATE_UNANNOUNCED,
 	SERVICE_STATE_NO_ENDPOINT, /* not announced because no endpoint is ready */
 	SERVICE_STATE_ALLOCATED,   /* has an IP, which another program must announce */
-	SERVICE_STATE_UNKNOWN,     /* unreadable status objects, or a foreign announcer */
+	SERVICE_STATE_UNKNOWN,     /* late or unreadable status objects, or a foreign announcer */
 };
 
 /* One speaker's announcement of one Service. */
@@ -47,7 +47,8 @@ struct cluster_service {
 	size_t n_announcements, cap_announcements;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
-	bool is_new; /* got its IP, or an EndpointSlice has changed, within MOVE_SLACK */
+	bool is_new;        /* got its IP, or an EndpointSlice has changed, within MOVE_SLACK */
+	bool is_unreported; /* The state is unknown because of cluster_awaits_report(). */
 	bool has_write_conflict; /* The operator reports that another controller removes its IPs. */
 	bool has_problem;        /* announced, but `why` shows a failure; set by checks_run() */
 	bool has_warning;        /* likewise, if the worst finding is a warning */
@@ -55,6 +56,8 @@ struct cluster_service {
 
 /* The state of a session that frr-k8s should have, but whose BGPSessionState is unavailable. */
 #define SESSION_NOT_CHECKED "NotChecked"
+
+#define SESSION_START_TIME (20 * USEC_PER_SEC) /* that a new speaker may need for a session */
 
 enum session_state {
 	SESSION_UNREPORTED, /* There is no current report. */
@@ -75,12 +78,21 @@ struct cluster_session {
 	const char *source;    /* the source address of the failed attempt, or NULL */
 	const char *rejection; /* the speaker's error about the BGPPeer, or NULL */
 	bool lacks_frr_k8s;    /* down, because frr-k8s does not run on the node */
+	/* Not up only because the speaker restarts. The router may have retained the routes. */
+	bool is_restarting;
 };
 
 /* A change of a VIP's layer 2 owner. */
 struct owner_change {
 	const char *from, *why; /* borrowed from the Event; "" if unknown */
 	usec_t at;              /* wall-clock time; 0 if unknown */
+};
+
+/* What the speakers have reported about the start of an announcement. */
+struct announcement_start {
+	usec_t at;                /* wall-clock time; 0 if unknown */
+	bool is_exact;            /* If false, the announcement may be older. */
+	struct owner_change move; /* that brought the VIP to the node */
 };
 
 struct cluster {
@@ -91,9 +103,9 @@ struct cluster {
 	struct cluster_settings settings;
 	struct config *config;
 	struct config_report *report;
-	struct strs speakers;   /* nodes with a Ready speaker, sorted; all nodes if unknown */
-	usec_t *speaker_starts; /* creation times of the Ready speaker pods */
-	size_t n_speaker_starts;
+	struct strs speakers; /* nodes with a Ready speaker, sorted; all nodes if unknown */
+	struct strs members;  /* those, and the nodes that keep their VIPs through a restart */
+	bool reports_lag;     /* Speakers may still be writing the results of a recent change. */
 	struct cluster_health health;
 	struct network_ips network; /* sorted; see cluster_collect_network() */
 	/*
@@ -254,17 +266,10 @@ bool cluster_is_retained(const struct cluster *cl, enum api_kind kind, const cha
 /* Returns false for a status object that a dead node or a stopped speaker has left behind. */
 bool cluster_status_is_live(const struct cluster *cl, const struct service_status *status);
 /*
- * Returns whether the replacement of a speaker pod may have recreated the status object. Status
- * objects are deleted with their pod, so the announcement can then be older than its object.
+ * Removes from service->announcements the nodes that no longer announce the Service, but were
+ * unable to delete their status object.
  */
-bool cluster_status_may_be_recreated(const struct cluster *cl,
-				     const struct cluster_service *service,
-				     const struct service_status *status);
-/*
- * Removes from service->announcements the former VIP owners that were unable to delete their
- * ServiceL2Status.
- */
-void cluster_drop_superseded(const struct cluster *cl, struct cluster_service *service);
+void cluster_drop_superseded(struct cluster *cl, struct cluster_service *service);
 /*
  * Gives each Service the announcements that another Service makes for a shared IP. The network
  * knows only the IP, so those nodes get the Service's traffic even if they are not eligible for it.
@@ -294,6 +299,12 @@ const char *cluster_unsent_ip(const struct cluster *cl, const struct cluster_ser
 			      struct buf *why, struct fix *fix);
 
 /*
+ * Returns whether a node can announce the Service, which no node reports announcing, and there is
+ * evidence that the speakers' reports are late.
+ */
+bool cluster_awaits_report(struct cluster *cl, const struct cluster_service *service);
+
+/*
  * Explains why no node reports announcing the Service: appends the reason to `why` and the remedy
  * to `fix`. Returns true for a real failure. Returns false if the VIP or a speaker pod
  * is merely too new.
@@ -315,11 +326,13 @@ bool cluster_explain_vip_fault(const struct cluster *cl, const struct strs *vips
 const char *cluster_unannounced_ip(struct cluster *cl, const struct cluster_service *service,
 				   struct buf *why, struct fix *fix);
 
-/* Returns whether the Event reports a new layer 2 owner. */
-bool event_is_l2_assignment(json_object *event);
-/* Returns the change that a nodeAssigned Event, which may be NULL, has last reported. */
-struct owner_change event_get_move(json_object *event);
-/* Returns the latest move of the Service's VIP to node `to`. Without an Event, all is unknown. */
-struct owner_change cluster_last_move(const struct cluster_service *service, const char *to);
+/* ---- model/last_move.c ---- */
+
+/* Returns the move that the Event reports. `at` is 0 if it reports none, or has no valid time. */
+struct owner_change cluster_event_move(const struct cluster *cl, json_object *event);
+/* Returns since when the node of `status` announces the Service, and where the VIP came from. */
+struct announcement_start cluster_announcement_start(const struct cluster *cl,
+						     const struct cluster_service *service,
+						     const struct service_status *status);
 
 #endif

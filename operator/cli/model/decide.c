@@ -36,7 +36,7 @@ static const struct announce_view *common_view(struct cluster *cl)
 	struct announce_inputs in = {.cfg = cl->config,
 				     .nodes = cl->nodes,
 				     .n_nodes = cl->n_nodes,
-				     .speakers = &cl->speakers,
+				     .speakers = &cl->members,
 				     .interfaces = named_interfaces(cl->config, cl->arena),
 				     .withdraw = cl->settings.withdraw};
 

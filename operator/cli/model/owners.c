@@ -2,7 +2,6 @@
 /*
  * Determines which nodes really announce a Service, from status objects and node health. No I/O.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
@@ -27,16 +26,33 @@ bool cluster_status_is_live(const struct cluster *cl, const struct service_statu
 	return rh->entry.state != NODE_DOWN && rh->entry.state != NODE_STOPPED;
 }
 
-bool cluster_status_may_be_recreated(const struct cluster *cl,
-				     const struct cluster_service *service,
-				     const struct service_status *status)
+/* Returns whether the node of `status` could announce the Service's IP number i in the same way. */
+static bool is_eligible(struct cluster *cl, const struct cluster_service *service, size_t i,
+			const struct service_status *status)
 {
-	/* Any node's pod counts, because a proxy writes objects on behalf of a restarting owner. */
-	for (size_t i = 0; i < cl->n_speaker_starts; i++)
-		if (cl->speaker_starts[i] > service->svc->obj.meta.created &&
-		    llabs(cl->speaker_starts[i] - status->obj.meta.created) < POD_START_TIME)
-			return true;
-	return false;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_election election;
+	struct announce_decision d;
+
+	cluster_elect(cl, service, false, a, &election);
+	cluster_decide(cl, status->node, &election, a, &d);
+	if (d.gate != ANNOUNCE_YES || i >= d.n_ips)
+		return false;
+	return is_layer2(status) ? d.l2.ips[i].is_candidate : d.bgp.reasons[i] == ANNOUNCE_YES;
+}
+
+/* A node without a speaker cannot delete the status of a Service that it has lost. */
+static bool is_left_over(struct cluster *cl, const struct cluster_service *service,
+			 const struct service_status *status)
+{
+	if (!cluster_health_node(&cl->health, status->node)->restarting ||
+	    cluster_has_speaker(cl, status->node) || table_count(&cl->retained) > 0 ||
+	    facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
+		return false;
+	for (size_t i = 0; i < service->svc->ingress.n; i++)
+		if (is_eligible(cl, service, i, status))
+			return false;
+	return true;
 }
 
 static bool is_superseded(const struct cluster *cl, const struct cluster_service *service,
@@ -56,10 +72,11 @@ static bool is_superseded(const struct cluster *cl, const struct cluster_service
 	return false;
 }
 
-void cluster_drop_superseded(const struct cluster *cl, struct cluster_service *service)
+void cluster_drop_superseded(struct cluster *cl, struct cluster_service *service)
 {
 	for (size_t i = service->n_announcements; i-- > 0;)
-		if (is_superseded(cl, service, service->announcements[i].status))
+		if (is_superseded(cl, service, service->announcements[i].status) ||
+		    is_left_over(cl, service, service->announcements[i].status))
 			service->announcements[i] =
 				service->announcements[--service->n_announcements];
 }
@@ -76,21 +93,6 @@ static bool is_announced(const struct cluster_service *service, bool in_layer2)
 			return true;
 	}
 	return false;
-}
-
-/* Returns whether the node of `status` could announce the Service's IP number i in the same way. */
-static bool is_eligible(struct cluster *cl, const struct cluster_service *service, size_t i,
-			const struct service_status *status)
-{
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct announce_election election;
-	struct announce_decision d;
-
-	cluster_elect(cl, service, false, a, &election);
-	cluster_decide(cl, status->node, &election, a, &d);
-	if (d.gate != ANNOUNCE_YES || i >= d.n_ips)
-		return false;
-	return is_layer2(status) ? d.l2.ips[i].is_candidate : d.bgp.reasons[i] == ANNOUNCE_YES;
 }
 
 /*

@@ -173,6 +173,14 @@ static bool is_replacing(const struct facts *f, const struct reported_health *rh
 				    : now - rh->since < REPORT_LAG;
 }
 
+static bool is_restarting(const struct facts *f, const struct reported_health *rh)
+{
+	/* While the only speaker is replaced, or all are, no report describes the node. */
+	if (!rh->observed)
+		return rh->starting || (rh->pod && pod_is_in_transition(f, rh->pod));
+	return rh->replacing && rh->entry.state != NODE_STOPPED;
+}
+
 static bool has_failed(const struct reported_health *rh)
 {
 	if (!rh->pod) /* the node was removed, or is not meant to run a speaker */
@@ -210,10 +218,10 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 		rh->partitioned = !rh->replacing && is_partitioned(h, rh);
 		rh->failed = has_failed(rh);
 		rh->starting = pod_is_starting(f, rh->pod) && rh->entry.state != NODE_DOWN;
-		if (rh->replacing)
-			h->n_replacing++;
-		if (rh->starting)
-			h->n_starting++;
+		rh->restarting = is_restarting(f, rh);
+		/* After an API outage, the state changes when the speaker's watches recover. */
+		h->has_changed |= rh->replacing || rh->restarting ||
+				  (rh->observed && f->now - rh->since < POD_START_TIME);
 	}
 }
 

@@ -30,6 +30,7 @@ struct reported_health {
 	bool partitioned;          /* Down for its peers, but still writing to the API server */
 	bool replacing;            /* its speaker pod is being replaced normally */
 	bool starting;             /* its speaker runs, but the readiness probe is pending */
+	bool restarting;           /* its speaker pod is being replaced, and it may keep its VIPs */
 	bool failed;
 };
 
@@ -38,7 +39,8 @@ struct cluster_health {
 	struct table subnets; /* CIDR -> struct reported_health of a node that reports the subnet */
 	struct multimap vip_faults; /* VIP as text -> items of vipFaults in the current reports */
 	bool omits_vip_faults;      /* A report has more faults than it lists. */
-	size_t n_reports, n_replacing, n_starting;
+	bool has_changed;           /* A node is changing its state, or has just done so. */
+	size_t n_reports;
 };
 
 /* Initializes `h` by merging the speakers' health reports in `f`. `f` must outlive `h`. */

@@ -77,7 +77,8 @@ static bool explain_unsent(const struct cluster *cl, const struct cluster_servic
 			struct blocker b =
 				find_blocker(cl, status->peers.items[k], status->node, ip);
 
-			if (!b.why)
+			if (!b.why || cluster_session(cl, status->peers.items[k], status->node)
+					      ->is_restarting)
 				return false;
 			if (peer && !found.fix) /* A down session is the likelier cause. */
 				continue;

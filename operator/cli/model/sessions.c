@@ -281,6 +281,32 @@ static void load_frr_sessions(struct cluster *cl)
 
 /* ---- all sessions ---- */
 
+static bool may_be_restarting(const struct cluster *cl, const struct cluster_session *s)
+{
+	return cluster_health_node(&cl->health, s->node)->restarting &&
+	       (s->state == SESSION_UNREPORTED ||
+		(s->state == SESSION_DOWN && cl->f->now - s->status->since < SESSION_START_TIME));
+}
+
+/* A restart explains nothing if the other nodes have lost the router too. */
+static void mark_restarting(struct cluster *cl)
+{
+	_cleanup_(table_fini) struct table up = {0}, down = {0}; /* names of BGPPeers */
+
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		struct cluster_session *s = cl->sessions[i];
+
+		s->is_restarting = may_be_restarting(cl, s);
+		if (!s->is_restarting && (s->state == SESSION_UP || s->state == SESSION_DOWN))
+			table_set(s->state == SESSION_UP ? &up : &down, s->peer, s);
+	}
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		struct cluster_session *s = cl->sessions[i];
+
+		s->is_restarting &= table_find(&up, s->peer) || !table_find(&down, s->peer);
+	}
+}
+
 void cluster_load_sessions(struct cluster *cl)
 {
 	size_t n;
@@ -297,4 +323,5 @@ void cluster_load_sessions(struct cluster *cl)
 	if (cl->settings.frr_k8s_namespace)
 		load_frr_sessions(cl);
 	load_rejections(cl);
+	mark_restarting(cl);
 }

@@ -36,6 +36,8 @@ struct evaluation {
 	bool l2, bgp;        /* some node should announce with this protocol */
 	bool has_peer;       /* some node has a BGPPeer for one of the routes */
 	bool unselected;     /* no advertisement selects the pool */
+	bool is_possible;    /* nothing that is known keeps some node from announcing */
+	bool is_cut_off;     /* such a node knows the VIP, but cannot reach the API server */
 };
 
 static void record_reason(struct evaluation *eval, enum announce_reason reason, const char *node)
@@ -48,19 +50,27 @@ static void record_reason(struct evaluation *eval, enum announce_reason reason, 
 	eval->node = node;
 }
 
-static bool has_peer(const struct cluster *cl, const struct announce_bgp *bgp, const char *node)
+/* Sets eval->has_peer. Returns whether a session of the node may carry one of the routes. */
+static bool evaluate_sessions(const struct cluster *cl, const struct service *svc,
+			      const struct announce_bgp *bgp, const char *node,
+			      struct evaluation *eval)
 {
 	struct multimap_list sessions = multimap_find(&cl->sessions_by_node, node);
+	bool may_carry = false;
 
 	for (size_t i = 0; i < bgp->n_routes; i++)
 		for (size_t k = 0; k < sessions.n; k++) {
 			const struct cluster_session *s = sessions.items[k];
 
-			if (s->config && !s->rejection && cluster_has_speaker(cl, node) &&
-			    announce_route_is_for(&bgp->routes[i], s->peer))
-				return true;
+			if (!s->config || s->rejection || !strs_bsearch(&cl->members, node) ||
+			    !announce_route_is_for(&bgp->routes[i], s->peer))
+				continue;
+			eval->has_peer = true;
+			may_carry |=
+				s->is_restarting || (s->state != SESSION_UNREPORTED &&
+						     cluster_peer_carries(cl, svc, s->peer, node));
 		}
-	return false;
+	return may_carry;
 }
 
 static bool is_dead(const struct cluster *cl, const char *node)
@@ -88,7 +98,9 @@ static void evaluate_speaker(struct cluster *cl, const char *node,
 		record_reason(eval, d.gate, node);
 		return;
 	}
-	eval->has_peer = eval->has_peer || has_peer(cl, &d.bgp, node);
+	const struct reported_health *rh = cluster_health_node(&cl->health, node);
+	bool is_possible = evaluate_sessions(cl, service->svc, &d.bgp, node, eval);
+
 	for (size_t i = 0; i < d.n_ips; i++) {
 		const struct announce_l2_ip *l2 = &d.l2.ips[i];
 
@@ -103,12 +115,16 @@ static void evaluate_speaker(struct cluster *cl, const char *node,
 			eval->gateway = service->svc->ingress.items[i];
 		eval->l2 = eval->l2 || l2->is_candidate || has_live_candidate(cl, l2);
 		eval->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
+		is_possible |= l2->is_candidate;
 		record_reason(eval,
 			      l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->ineligible_reason
 									  : l2->reason,
 			      node);
 		record_reason(eval, d.bgp.reasons[i], node);
 	}
+	eval->is_possible |= is_possible;
+	eval->is_cut_off |= is_possible && rh->entry.faults & FAULT_API &&
+			    announce_assigned_at(service->svc) < rh->since;
 }
 
 static bool all_nodes_are_excluded(const struct cluster *cl)
@@ -262,9 +278,6 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 	} else if (cl->health.omits_vip_faults) {
 		buf_add_str(why, "its owner has more VIPs with faults than it can list");
 		buf_add_str(&fix->text, "correct the faults that are reported for the other VIPs");
-	} else if (cl->health.n_replacing > 0) {
-		buf_add_str(why, "a speaker pod is being replaced");
-		return false;
 	} else if (service->is_new) {
 		buf_add_str(why, "the speakers wait for the service proxy to install its rules");
 		return false;
@@ -299,7 +312,7 @@ static const char *node_without_speaker(const struct cluster *cl,
 		slice_for_each (service->slices[i], ep)
 			if (announce_endpoint_is_serving(&ep) &&
 			    table_find(&cl->node_by_name, ep.node_name) &&
-			    !cluster_has_speaker(cl, ep.node_name) && !is_dead(cl, ep.node_name))
+			    !strs_bsearch(&cl->members, ep.node_name) && !is_dead(cl, ep.node_name))
 				return ep.node_name;
 	return NULL;
 }
@@ -311,8 +324,8 @@ static void evaluate_speakers(struct cluster *cl, const struct cluster_service *
 	struct announce_election election;
 
 	cluster_elect(cl, service, false, a, &election);
-	for (size_t i = 0; i < cl->speakers.n; i++) {
-		const char *node = cl->speakers.items[i];
+	for (size_t i = 0; i < cl->members.n; i++) {
+		const char *node = cl->members.items[i];
 		const struct announce_counts *counts = election.common.counts;
 
 		/* Do not blame a node that could not serve the Service anyway. */
@@ -322,17 +335,28 @@ static void evaluate_speakers(struct cluster *cl, const struct cluster_service *
 	}
 }
 
+bool cluster_awaits_report(struct cluster *cl, const struct cluster_service *service)
+{
+	struct evaluation eval = {.vips = service->svc->ingress, .cause = CAUSE_NONE, .pool = ""};
+	_cleanup_(buf_fini) struct buf why = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (cluster_is_recent(cl, announce_assigned_at(service->svc)) ||
+	    cl->health.omits_vip_faults || cluster_explain_vip_fault(cl, &eval.vips, &why, &fix))
+		return false;
+	if (facts_unread(cl->f) & FACT_BITS_CONFIG)
+		return cl->reports_lag;
+	evaluate_speakers(cl, service, &eval);
+	return eval.is_possible && !eval.gateway && (cl->reports_lag || eval.is_cut_off);
+}
+
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
 	struct evaluation eval = {.vips = service->svc->ingress, .cause = CAUSE_NONE, .pool = ""};
 	bool local = service_is_local(service->svc);
 
-	if (cl->speakers.n == 0 && cl->health.n_starting > 0) {
-		buf_add_str(why, "the speakers are starting");
-		return false;
-	}
-	if (cl->docs.has_pod_list && cl->speakers.n == 0) {
+	if (cl->docs.has_pod_list && cl->members.n == 0) {
 		json_object *speakers = workload_find_ours(cl->f, FACT_DAEMONSETS);
 		const char *failure = workload_create_failure(cl->f, speakers, fix);
 

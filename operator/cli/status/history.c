@@ -22,45 +22,50 @@ static void add_entry(struct table *entries, json_object *entry)
 		table_set(entries, key, entry);
 }
 
-/* Returns a new entry for the Event's last or first occurrence, without the time. */
-static json_object *describe(json_object *event, bool is_last)
+static intmax_t version_of(json_object *event)
 {
-	const char *node = json_str_at(event, "source", "host");
-	const char *name = json_str_at(event, "involvedObject", "name");
+	return strtoll(kube_meta_str(event, "resourceVersion"), NULL, 10);
+}
 
-	if (event_is_l2_assignment(event)) {
-		/* Each occurrence overwrites the annotations. */
-		struct owner_change move = event_get_move(is_last ? event : NULL);
+static void add_move(struct table *entries, json_object *event, struct owner_change move)
+{
+	char at[40];
 
-		return json_new("{'namespace':%s, 'name':%s, 'from':%s, 'to':%s, 'why':%s}",
-				kube_meta_str(event, "namespace"), name, move.from, node, move.why);
-	}
-	_cleanup_free_ char *prefix = xasprintf("node \"%s\": ", node);
-	const char *message = kube_json_str(event, "message"), *cause = strstr(message, prefix);
-	bool is_up = json_is(event, "reason", "BGPSessionUp");
+	if (move.at == 0)
+		return;
+	json_object *entry = json_new("{'namespace':%s, 'name':%s, 'from':%s, 'to':%s, 'why':%s}",
+				      kube_meta_str(event, "namespace"),
+				      json_str_at(event, "involvedObject", "name"), move.from,
+				      json_str_at(event, "source", "host"), move.why);
 
-	cause = cause ? cause + strlen(prefix) : message;
-	return json_new("{'peer':%s, 'node':%s, 'up':%p, 'why':%s}", name, node,
-			json_boolean(is_up), is_up ? "" : cause);
+	json_set(entry, "{'at':%s, 'version':%jd}", clock_format_rfc3339_micro(move.at, at),
+		 version_of(event));
+	add_entry(entries, entry);
 }
 
 /* A speaker counts repetitions in one Event, which keeps only the first time and the last. */
-static void add_event(struct table *entries, json_object *event, usec_t now)
+static void add_session_changes(struct table *entries, json_object *event, usec_t now)
 {
 	static const char *const times[] = {"lastTimestamp", "firstTimestamp"};
-	intmax_t version = strtoll(kube_meta_str(event, "resourceVersion"), NULL, 10);
+	const char *node = json_str_at(event, "source", "host");
+	_cleanup_free_ char *prefix = xasprintf("node \"%s\": ", node);
+	const char *message = kube_json_str(event, "message"), *cause = strstr(message, prefix);
+	bool is_up = json_is(event, "reason", "BGPSessionUp");
 	char text[40];
 	usec_t at;
 
+	cause = cause ? cause + strlen(prefix) : message;
 	for (size_t i = 0; i < ARRAY_SIZE(times); i++) {
-		/* A tenant's Events from the future would displace all other entries for good. */
+		/* Events from the future would displace all other entries for good. */
 		if (!clock_parse_rfc3339(kube_json_str(event, times[i]), &at) ||
 		    at > now + MOVE_SLACK)
 			continue;
-		json_object *entry = describe(event, i == 0);
+		json_object *entry = json_new("{'peer':%s, 'node':%s, 'up':%p, 'why':%s}",
+					      json_str_at(event, "involvedObject", "name"), node,
+					      json_boolean(is_up), is_up ? "" : cause);
 
 		json_set(entry, "{'at':%s, 'version':%jd}", clock_format_rfc3339_micro(at, text),
-			 i == 0 ? version : 0);
+			 i == 0 ? version_of(event) : 0);
 		add_entry(entries, entry);
 	}
 }
@@ -89,6 +94,19 @@ static bool is_still_down(struct table *down, json_object *entry)
 	return false;
 }
 
+/* Limits each kind separately, so that the sessions of a rollout push out no move. */
+static void drop_oldest(json_object *list)
+{
+	size_t n_moves = 0, n_changes = 0;
+
+	for (size_t i = json_count(list); i-- > 0;) {
+		size_t *n = kube_json_get(json_item(list, i), "peer") ? &n_changes : &n_moves;
+
+		if (++*n > MOVES_MAX)
+			json_object_array_del_idx(list, i, 1);
+	}
+}
+
 json_object *move_history_merge(json_object *known, const struct cluster *cl)
 {
 	_cleanup_(table_fini) struct table entries = {0}, down = {0};
@@ -99,11 +117,10 @@ json_object *move_history_merge(json_object *known, const struct cluster *cl)
 		add_entry(&entries, json_object_get(entry));
 	for (size_t i = 0; i < cl->n_services; i++)
 		json_for_each (cl->services[i].events, e)
-			if (event_is_l2_assignment(e))
-				add_event(&entries, e, cl->f->now);
+			add_move(&entries, e, cluster_event_move(cl, e));
 	json_for_each (cl->f->results[FACT_EVENTS].value, e)
 		if (json_is(e, "reason", "BGPSessionUp") || json_is(e, "reason", "BGPSessionDown"))
-			add_event(&entries, e, cl->f->now);
+			add_session_changes(&entries, e, cl->f->now);
 	struct table_entry *sorted =
 		arena_calloc(cl->arena, table_count(&entries) + 1, sizeof(*sorted));
 
@@ -115,7 +132,6 @@ json_object *move_history_merge(json_object *known, const struct cluster *cl)
 			json_object_put(sorted[i].value);
 		else
 			json_append(list, "%p", sorted[i].value);
-	if (json_count(list) > MOVES_MAX)
-		json_object_array_del_idx(list, 0, json_count(list) - MOVES_MAX);
+	drop_oldest(list);
 	return list;
 }

@@ -8,14 +8,14 @@
 
 #include "operator/cli/model/cluster.h"
 
-#define MOVES_MAX 300 /* maximum number of history entries; the oldest are dropped */
+#define MOVES_MAX 300 /* moves, and as many session changes; the oldest are dropped */
 
 /*
  * Returns the history, oldest first, owned by the caller. `known` is an earlier result, which
  * supplies the entries whose Events have since expired or been overwritten.
  *
- * Entries are {at, namespace, name, from, to, why} for Services, where "from" is "" if unknown, and
- * {at, peer, node, up, why} for BGP sessions. "version" orders the entries of one second.
+ * Entries are {at, namespace, name, from, to, why} for Services, and {at, peer, node, up, why} for
+ * BGP sessions. "version" orders the entries of one second.
  */
 json_object *move_history_merge(json_object *known, const struct cluster *cl);
 

@@ -11,7 +11,7 @@
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
  *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],
  *    services: [{namespace, name, addresses, state, hasProblem, hasWarning,
- *                announcedBy: [{node, protocol, since, checks, interfaces, from, why |
+ *                announcedBy: [{node, protocol, since, checks, interfaces, from, why, movedAt |
  *                               peers, peersDown}]}]}
  *
  * A Service's state is announced, unannounced, pending (no IP), noReadyPod or unknown. "speakers"

@@ -9,7 +9,9 @@
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/model/control_plane.h"
 #include "operator/cli/status/history.h"
+#include "operator/coexist/workload.h"
 #include "operator/install/render.h"
+#include "operator/install/rollout.h"
 
 /* ---- workloads, pools and sessions ---- */
 
@@ -21,21 +23,24 @@ static json_object *speakers_json(const struct cluster *cl)
 {
 	json_object *daemonset = workload_find_speakers(cl->f);
 	int64_t ready = json_int_at(daemonset, "status", "numberReady");
-	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = ready;
+	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = 0;
 
 	if (!daemonset)
 		return NULL;
-	/* Kubernetes taints a dead node, which then no longer counts as desired. */
-	json_for_each (cl->f->results[FACT_PODS].value, pod)
-		if (total < INT64_MAX && pod_is_speaker(pod) &&
-		    !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp"))
-			total++;
-	table_for_each (&cl->health.nodes, e) {
-		const struct reported_health *rh = e->value;
+	/* The DaemonSet's status lags behind the pods, and omits a node once it is tainted. */
+	if (cl->docs.has_pod_list)
+		ready = 0;
+	json_for_each (cl->f->results[FACT_PODS].value, pod) {
+		enum workload_kind kind = workload_kind_of(pod);
 
-		if (ready > 0 && reported_health_is_silent(rh) &&
-		    json_true_condition(rh->pod, "Ready"))
-			ready--;
+		if ((kind != WORKLOAD_OUR_SPEAKER && kind != WORKLOAD_METALLB_SPEAKER) ||
+		    *kube_meta_str(pod, "deletionTimestamp"))
+			continue;
+		total++;
+		if (json_true_condition(pod, "Ready") &&
+		    !reported_health_is_silent(
+			    cluster_health_node(&cl->health, pod_target_node(pod))))
+			ready++;
 	}
 	return json_new("{'ready':%jd, 'total':%jd}", ready, MAX(total, desired));
 }
@@ -205,32 +210,25 @@ static json_object *announcement_json(const struct cluster *cl,
 {
 	const struct service *svc = service->svc;
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
-	usec_t created = status->obj.meta.created;
-	bool is_late = false;
+	struct announcement_start start = cluster_announcement_start(cl, service, status);
 	json_object *o = json_new("{}");
 	char since[32];
 
 	json_set(o, "{'node':%s, 'protocol':%s, 'checks'?:%s}", status->node,
 		 bgp ? "bgp" : "layer2",
 		 reported_health_checks(cluster_health_node(&cl->health, status->node)));
-	if (created)
-		json_set(o, "{'since':%s}", clock_format_rfc3339(created, since));
-	if (bgp) {
+	if (start.at)
+		json_set(o, "{'since':%s}", clock_format_rfc3339(start.at, since));
+	if (start.at && !start.is_exact)
+		json_set(o, "{'sinceOrEarlier':true}");
+	if (bgp)
 		json_set(o, "{'peers':%p, 'peersDown':%p}", peers_json(cl, svc, status, false),
 			 peers_json(cl, svc, status, true));
-	} else {
-		struct owner_change move = cluster_last_move(service, status->node);
-
+	else
 		json_set(o, "{'interfaces':%p}", json_strings(&status->interfaces));
-		/* After an API outage, the status object can be much newer than the move. */
-		if (move.at <= created - MOVE_SLACK)
-			is_late = move.at && !cluster_is_recent(cl, created);
-		else if (move.at && *move.from)
-			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
-	}
-	if (is_late ||
-	    (!kube_json_get(o, "from") && cluster_status_may_be_recreated(cl, service, status)))
-		json_set(o, "{'sinceOrEarlier':true}");
+	if (start.move.at)
+		json_set(o, "{'from':%s, 'why':%s, 'movedAt':%s}", start.move.from, start.move.why,
+			 clock_format_rfc3339(start.move.at, since));
 	return o;
 }
 

@@ -388,8 +388,8 @@ static void describe_move(json_object *service, usec_t now, struct buf *out)
 	json_for_each (kube_json_get(service, "announcedBy"), by) {
 		usec_t at;
 
-		if (*kube_json_str(by, "from") &&
-		    clock_parse_rfc3339(kube_json_str(by, "since"), &at) && now - at < MOVE_MAX_AGE)
+		if (clock_parse_rfc3339(kube_json_str(by, "movedAt"), &at) &&
+		    now - at < MOVE_MAX_AGE)
 			buf_printf(out, "%sfrom %s: %s", out->len ? "; " : "",
 				   kube_json_str(by, "from"), kube_json_str(by, "why"));
 	}
@@ -536,6 +536,16 @@ static void add_without_pod(json_object *services, const struct status_style *st
 	words_wrap(buf_str(&line), 2, out);
 }
 
+static void add_service_counts(json_object *services, struct buf *out)
+{
+	buf_printf(out, "\n%zu Services: %zu announced, %zu not announced, %zu pending",
+		   json_count(services), count(services, "announced"),
+		   count(services, "unannounced"), count(services, "pending"));
+	if (count(services, "unknown") > 0)
+		buf_printf(out, ", %zu unknown", count(services, "unknown"));
+	buf_add_str(out, " (--all)\n");
+}
+
 static void add_services(json_object *services, const struct status_style *style, struct buf *out)
 {
 	size_t n = json_count(services);
@@ -546,11 +556,7 @@ static void add_services(json_object *services, const struct status_style *style
 		buf_printf(out, "\n%zu Services: %zu pending (--all)\n", n,
 			   count(services, "pending"));
 	else
-		buf_printf(
-			out,
-			"\n%zu Services: %zu announced, %zu not announced, %zu pending (--all)\n",
-			n, count(services, "announced"), count(services, "unannounced"),
-			count(services, "pending"));
+		add_service_counts(services, out);
 	add_without_pod(services, style, out);
 }
 

@@ -29,6 +29,10 @@ static void print_statuses(const char *protocol, json_object *list, const char *
 
 		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", protocol,
 				kube_json_str(o, "node"), *names ? preposition : "", names);
+		if (kube_json_get(o, "from"))
+			terminal_printf(stdout, "    %s: moved from node %s at %s: %s\n", protocol,
+					kube_json_str(o, "from"), kube_json_str(o, "movedAt"),
+					kube_json_str(o, "why"));
 	}
 }
 

@@ -136,7 +136,7 @@ def test_panel_follows_the_service(lab, page):
     # This Event changes neither the Service's status nor a finding.
     lab.api.create({"apiVersion": "v1", "kind": "Event", "metadata": {"name": "extra", "namespace": lab.namespace}, "type": "Normal",
                     "reason": "Extra", "message": "only in the panel", "lastTimestamp": fake_cluster.timestamp(0),
-                    "involvedObject": {"kind": "Service", "namespace": lab.namespace, "name": "web"}})
+                    "involvedObject": {"kind": "Service", "namespace": lab.namespace, "name": "web", "uid": lab.get("web")["metadata"]["uid"]}})
     page.wait(f"{text_of('details')}.includes('only in the panel')")
     lab.api.delete("Service", "web", lab.namespace)
     page.wait(f"{text_of('details')}.includes('was deleted')")
@@ -164,8 +164,8 @@ def test_suspended_and_restarted_command(lab):
             browser.wait(f"{text_of('notice')}.startsWith('Not up to date since') && document.title.includes('not up to date')")
             command.send_signal(signal.SIGCONT)
             browser.wait(f"{text_of('notice')} === '' && {service_text(key)}.includes('{event['source']['host']}')")
-            lab.wait(lambda: len(moves_of(browser, key)) > 1, 30, "the move in the list")
-            assert moves_of(browser, key)[:-1] == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
+            lab.wait(lambda: moves_of(browser, key), 30, "the move in the list")
+            assert moves_of(browser, key) == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
         with dashboard(lab.cluster.kubeconfig, "--port", str(urllib.parse.urlsplit(url).port)):
             browser.wait(f"{text_of('notice')}.includes('open the new URL')")
 
@@ -287,8 +287,9 @@ def test_panel_that_cannot_load():
         open_panel(browser, "shop/web-1")
         browser.wait(f"{text_of('details')}.includes('could not be loaded')")
         assert browser.run(is_on_top("#details .close"))
-        server.why_status = 200
-        browser.wait(f"{text_of('details')}.includes('Announced by')")
+        for server.why_status in 200, 500:
+            browser.wait(f"{text_of('details')}.includes('could not be loaded') === {str(server.why_status == 500).lower()}")
+            assert "Announced by" in browser.run(text_of("details"))
 
 
 def test_panel_tells_sessions_from_node_checks():
@@ -328,8 +329,8 @@ def test_title_of_a_background_tab():
         browser.wait("document.title === '(2) metallb-c'")
         browser.call("Target.createTarget", url="about:blank")
         browser.wait("document.hidden")
-        server.deltas.put({"findings": []})
-        browser.wait("document.title === 'metallb-c'")
+        server.deltas.put({"findings": [], "services": [{**fake_cluster.model(3, 3)["services"][0], "state": "pending"}]})
+        browser.wait("document.title === '(1) metallb-c'")
         server.is_silent = True
         browser.wait("document.title === '(not up to date) metallb-c'")
 
@@ -630,7 +631,7 @@ def test_start_without_the_api_server(lab, tmp_path):
         assert "no Service" not in text and "0 Services" not in text and "since" not in text
         with contextlib.closing(Forwarder(proxy.server_address[1], proxy.target)):
             browser.wait("document.title === 'metallb-c' && !document.body.innerText.includes('could not be read')", timeout=60)
-            assert moves_of(browser, key)[:-1] == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
+            assert moves_of(browser, key) == [[event["lastTimestamp"], f"{owner.name} → {event['source']['host']}"]]
 
 
 def test_api_server_outage(cluster, tmp_path):

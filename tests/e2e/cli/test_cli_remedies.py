@@ -107,16 +107,16 @@ def test_event_from_another_namespace_is_ignored(lab):
     owner = lab.wait_single_owner(lab.wait_addresses("web")[0])
     wait_output(lab, ["status"], 0, f"{lab.namespace}/web ", f" {owner.name} ")
     lab.wait_event("web", "nodeAssigned")
-    later = time.strftime("%FT%T", time.gmtime(time.time() + 3600))
+    later = time.strftime("%FT%T", time.gmtime(time.time() + 2))
     tenant = Lab(lab.cluster)
     lab.api.create({
         "apiVersion": "v1", "kind": "Event", "type": "Normal", "reason": "nodeAssigned", "message": "announcing",
         "metadata": {"name": "web", "namespace": tenant.namespace, "annotations": {"metallb.io/previous-node": "node9", "metallb.io/cause": "forged"}},
-        "involvedObject": {"kind": "Service", "apiVersion": "v1", "namespace": lab.namespace, "name": "web"},
+        "involvedObject": {"kind": "Service", "apiVersion": "v1", "namespace": lab.namespace, "name": "web", "uid": lab.get("web")["metadata"]["uid"]},
         "source": {"host": owner.name}, "lastTimestamp": later + "Z", "eventTime": later + ".000000Z",
         "action": "announce", "reportingComponent": "metallb-speaker", "reportingInstance": owner.name})
     with dashboard(lab.cluster.kubeconfig) as url, Chromium() as browser:
         browser.open(url)
-        browser.wait("document.querySelectorAll('#moves li').length > 0")
+        browser.wait("document.querySelector('.service.announced') !== null")
         assert "node9" not in browser.run("document.body.innerText")
     assert "forged" not in cli(lab.cluster, "status")[1] + cli(lab.cluster, "status", "-o", "json")[1]

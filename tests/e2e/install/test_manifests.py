@@ -273,6 +273,8 @@ def test_grafana_dashboard_is_valid(tmp_path):
     """Every expression is valid PromQL, and no panels overlap."""
     dashboard = json.loads((CONFIG / "monitoring" / "dashboard.json").read_text())
     queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+    assert all("metallb_" in query for query in queries), "other programs export the same metric"
+    assert [list(o["data"]) for o in kustomize(CONFIG / "monitoring") if o["kind"] == "ConfigMap"] == [["metallb-c.json"]]
     rules = [{"record": f"panel:{i}", "expr": e.replace("$__range", "3h")} for i, e in enumerate(queries)]
     path = tmp_path / "dashboard.yaml"
     path.write_text(yaml.safe_dump({"groups": [{"name": "dashboard", "rules": rules}]}))

@@ -25,7 +25,7 @@ def moves(lab):
 
 
 def count(lab):
-    """Returns how often nodeAssigned was emitted. A node repeats its Event by updating it."""
+    """Returns how often nodeAssigned was emitted. A node repeats an Event that is no move by updating it."""
     return sum(event["count"] for event in lab.events("web", "nodeAssigned"))
 
 

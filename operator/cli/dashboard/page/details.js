@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The side panel that explains one Service, like `kubectl metallb why`.
-import { byId, checksText, element, findingRows, note, patch, timeText, unreadNote } from "./dom.js";
+import { byId, checksText, element, findingRows, listText, note, patch, timeText, unreadNote } from "./dom.js";
 
 const TIMEOUT_MS = 10000;
-const TIMEOUT_TEXT = "no reply. Each tab of the dashboard uses one of the browser's six connections to the command, so close other tabs.";
+const TIMEOUT_TEXT = "no reply. Check that the command is running. If it is, close other tabs, because each uses one of the browser's six connections.";
 // The explanation of the Service `key`. `why` is undefined until it has loaded, and null for an unknown Service.
 let shown = { key: null };
 
@@ -11,12 +11,8 @@ const section = (title, ...lines) => lines.flat().length > 0 &&
   element("section", { "data-key": title }, element("h3", {}, title), element("ul", {}, lines.flat()));
 const line = (...text) => element("li", {}, ...text);
 
-function nodesText(nodes) {
-  return nodes.length > 6 ? `${nodes.slice(0, 5).join(", ")} and ${nodes.length - 5} more` : nodes.join(", ");
-}
-
 function reasons(title, all = {}) {
-  return section(title, Object.entries(all).map(([why, nodes]) => line(why, note(nodesText(nodes)))));
+  return section(title, Object.entries(all).map(([why, nodes]) => line(why, note(listText(nodes)))));
 }
 
 function reportedLine(by, state) {
@@ -26,13 +22,14 @@ function reportedLine(by, state) {
     : by.interfaces.length ? `layer 2 on ${by.interfaces.join(", ")}` : "layer 2 on the default interfaces";
   const down = by.peersDown?.length ? `, session down: ${by.peersDown.join(", ")}` : "";
   const since = `since ${timeText(by.since)}${by.sinceOrEarlier ? " or earlier" : ""}`;
-  return line(`${by.node}: ${where}${down}`, note(`${since}; ${checksText(by.checks)}`));
+  return line(`${by.node}: ${where}${down}`, note(`${since}; ${checksText(by.checks)}`),
+    by.from && note(`moved from ${by.from} at ${timeText(by.movedAt)}: ${by.why}`));
 }
 
 // Lists the attributes of a BGP route that are set, and the nodes that advertise the route.
 function routeText({ prefix, peer, nodes, communities, ...attributes }) {
   const set = Object.entries(attributes).filter(([, value]) => value).map(([name, value]) => `${name} ${value}`);
-  return [...set, ...communities, `from ${nodesText(nodes)}`].join(", ");
+  return [...set, ...communities, `from ${listText(nodes)}`].join(", ");
 }
 
 function body(why, state) {
@@ -71,7 +68,7 @@ export async function reload(key, onChange) {
       if (!response.ok) throw new Error(await response.text());
       Object.assign(target, { why: await response.json(), error: undefined });
     } catch (error) {
-      Object.assign(target, { why: undefined, error: error.name === "TimeoutError" ? TIMEOUT_TEXT : error.message });
+      target.error = error.name === "TimeoutError" ? TIMEOUT_TEXT : error.message;
     }
     if (JSON.stringify([target.why, target.error]) !== before) onChange();
   }
@@ -86,6 +83,6 @@ export function drawDetails(state, onClose) {
     element("h2", {}, element("span", {}, element("span", { class: "note" }, `${namespace}/`), element("span", { class: "name" }, name)),
       element("button", { class: "close", type: "button", "aria-label": "Close", onclick: onClose }, "×")),
     why !== undefined && state.stale && note(`Not up to date since ${timeText(state.now)}.`, "warn"),
-    element("div", { "data-key": key }, why !== undefined ? body(why, state)
-      : error ? note(`The explanation could not be loaded: ${error}`, "bad") : note("Loading …")));
+    error && note(`The explanation could not be loaded: ${error}`, "bad"),
+    element("div", { "data-key": key }, why !== undefined ? body(why, state) : !error && note("Loading …")));
 }

@@ -82,6 +82,8 @@ export function unreadNote(state, subject, ...resources) {
 
 export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
+export const listText = (names) => (names.length > 6 ? `${names.slice(0, 5).join(", ")} and ${names.length - 5} more` : names.join(", "));
+
 const FINDING_STYLES = { bad: "problem", warning: "problem warning", waiting: "problem waiting", unknown: "problem unknown" };
 
 // Returns the lines of a finding's remedy. Their style sets them apart from any text in the message.

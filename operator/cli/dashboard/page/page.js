@@ -53,7 +53,7 @@ function drawFacts() {
 function drawProblems(now) {
   const names = { bad: "problem", warning: "warning", waiting: "pending change", unknown: "incomplete check" };
   // Without the API server, every check lacks data for the reason in the notice.
-  const findings = status.findings.filter((finding) => !status.problem || finding.severity !== "unknown");
+  const findings = status.findings.filter((finding) => !status.problem || finding.severity !== "unknown" || finding.check === "permissions");
   const counts = Object.entries(names).map(([severity, name]) => [findings.filter((finding) => finding.severity === severity).length, name])
     .filter(([n]) => n > 0);
   // Findings merge and come and go during an outage, so the Services have their own counts.
@@ -87,7 +87,7 @@ function render() {
 function titleText() {
   if (staleReason()) return "(not up to date) metallb-c";
   if (!status.known) return "(loading) metallb-c";
-  const marks = [findingsOf("bad").length, findingsOf("unknown").length > 0 && "incomplete"].filter(Boolean);
+  const marks = [findingsOf("bad").length || [...status.services.values()].filter(isBroken).length, findingsOf("unknown").length > 0 && "incomplete"].filter(Boolean);
   return marks.length > 0 ? `(${marks.join(", ")}) metallb-c` : "metallb-c";
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The topology view: routers, the local network, nodes, Services and the links between them.
-import { age, byId, checksText, count, element, note, patch, unreadNote } from "./dom.js";
+import { age, byId, checksText, count, element, listText, note, patch, unreadNote } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, RESULT_ROWS_MAX = 500, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
@@ -9,7 +9,7 @@ const STATES = {
 };
 const BROKEN_STATES = ["faulty", "unannounced", "pending", "noReadyPod"];
 const HIGHLIGHT_MS = 5000;
-let owners = new Map(); // Service key -> {by, movedAt}, as of the last render
+let owners = new Map(); // Service key -> {by, known, movedAt}, as of the last render; `known` skips the unknown state
 let rendered = null; // the data of the last render, from which the links are drawn
 let hovered = null; // key of the Service or name of the node under the pointer
 
@@ -37,8 +37,10 @@ function parseIP(word) {
   return !word.endsWith(":") && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : null;
 }
 
+export const wordsOf = (query) => query.toLowerCase().split(/\s+/).filter(Boolean);
+
 // Returns the test of a Service for one word of the query.
-function filterOf(word) {
+export function filterOf(word) {
   const ip = parseIP(word);
   if (ip) return (service) => service.addresses.includes(ip);
   if (word.startsWith("node:")) return (service) => announcers(service).some((by) => by.node.toLowerCase() === word.slice(5));
@@ -94,7 +96,8 @@ function drawPools(state) {
   const rest = pools.length - POOLS_MAX, unread = unreadNote(state, "Pools", "pools");
   byId("pools-title").hidden = pools.length === 0 && !unread;
   patch(byId("pools"), pools.slice(0, POOLS_MAX).map((pool) => element("div", { "data-key": pool.name },
-    element("div", { class: "title" }, element("b", { title: pool.name }, pool.name)), poolLine(pool, "IPv4"), poolLine(pool, "IPv6"))),
+    element("div", { class: "title" }, element("b", { title: pool.name }, pool.name)), poolLine(pool, "IPv4"), poolLine(pool, "IPv6"),
+    pool.declined && note(`Another host uses ${listText(pool.declined)}.`))),
   rest > 0 && note(`and ${count(rest, "pool")} with more free addresses`), unread);
 }
 
@@ -154,7 +157,8 @@ function announcerText(service) {
 function trackOwners(services, now) {
   owners = new Map(services.map((service) => {
     const by = announcerText(service), old = owners.get(service.key);
-    return [service.key, { by, movedAt: old && old.by !== by && service.state === "announced" ? now : old?.movedAt }];
+    const known = service.state === "unknown" ? old?.known : by;
+    return [service.key, { by, known, movedAt: old?.known && old.known !== by && service.state === "announced" ? now : old?.movedAt }];
   }));
 }
 
@@ -177,7 +181,7 @@ function serviceCard(state, service, style, onService) {
 
 // Returns the Services that match the query.
 function drawServices(state, all, onService) {
-  const filters = state.query.toLowerCase().split(/\s+/).filter(Boolean).map(filterOf);
+  const filters = wordsOf(state.query).map(filterOf);
   const found = all.filter((service) => filters.every((filter) => filter(service)));
   const style = found.length <= (filters.length > 0 ? RESULT_ROWS_MAX : ROWS_MAX) ? "rows" : found.length <= CHIPS_MAX ? "chips" : "tiles";
   const empty = all.length > 0 ? "No Service matches the search." : "There is no Service of type LoadBalancer.";

@@ -661,7 +661,7 @@ static json_object *add_event(struct facts *f, enum fact fact, const char *reaso
 	json_object *event =
 		json_append(kube_json_get(f->results[fact].value, "items"),
 			    "{'metadata':{'namespace':%s}, 'reason':%s, 'source':{'host':%s}, "
-			    "'involvedObject':{'namespace':%s, 'name':%s}}",
+			    "'involvedObject':{'namespace':%s, 'name':%s, 'uid':'u1'}}",
 			    ns, reason, node, ns, is_service ? "web" : "tor");
 
 	repeat_event(event, time);
@@ -728,18 +728,14 @@ static void test_moves(void **)
 	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
 	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
 	_cleanup_(json_putp) json_object *moves = NULL, *later = NULL;
-	const char *all = "23:00:00 >n1() 23:10:00 n1>n2(silent) 23:20:00 n2>n1(again) ";
+	const char *all = "23:00:00 n3>n1(silent) 23:10:00 n1>n2(silent) ";
 
 	expect_moves(&f, &moves, "");
 	set_owner(&f, "n2", "23:59:00"); /* A status object is no report of a move. */
 	expect_moves(&f, &moves, "");
 	add_move(&f, "23:10:00", "n1", "n2");
 	expect_moves(&f, &moves, "23:10:00 n1>n2(silent) ");
-	json_object *late = add_move(&f, "23:00:00", "", "n1");
-
-	expect_moves(&f, &moves, "23:00:00 >n1() 23:10:00 n1>n2(silent) ");
-	repeat_event(late, "23:20:00");
-	annotate(late, "n2", "again");
+	add_move(&f, "23:00:00", "n3", "n1");
 	expect_moves(&f, &moves, all);
 	expect_moves(&f, &later, all);
 	json_set(f.results[FACT_SERVICE_EVENTS].value, "{'items':[]}"); /* The Events expire. */
@@ -755,6 +751,9 @@ static void test_events_that_are_no_moves(void **)
 	add_event(&f, FACT_SERVICE_EVENTS, "BGPSessionUp", "n1", "23:00:00");
 	add_event(&f, FACT_EVENTS, "BFDSessionDown", "n1", "23:00:00");
 	add_move(&f, "no time", "n1", "n2");
+	add_move(&f, "23:00:00", "", "n2"); /* a restart or a first announcement */
+	json_set(kube_json_get(add_move(&f, "23:00:00", "n1", "n2"), "involvedObject"),
+		 "{'uid':'of a deleted Service'}");
 	json_set(kube_json_get(add_move(&f, "23:00:00", "n1", "n2"), "metadata"),
 		 "{'namespace':'tenant'}");
 	json_set(add_move(&f, "no time", "n1", "n2"), "{'lastTimestamp':'2030-01-01T00:00:00Z'}");
@@ -796,30 +795,37 @@ static void test_oldest_moves_are_dropped(void **)
 
 		repeat_event(add_move(&f, "23:10:00", "n0", node),
 			     i < 10 ? "23:20:00" : "23:10:00");
+		add_session(&f, "23:30:00", node, NULL);
 	}
 	update_moves(&f, &moves);
-	assert_int_equal(json_count(moves), MOVES_MAX);
+	assert_int_equal(json_count(moves), 2 * MOVES_MAX);
 	assert_string_equal(kube_json_str(json_item(moves, MOVES_MAX - 1), "to"), "n9");
 }
 
-/* A status object that was written long after the Event gives only a bound for the move. */
+/* Only an Event gives an exact time, and only until another node has announced the Service. */
 static void test_late_status_object(void **)
 {
 	static const struct {
-		const char *created, *from;
+		const char *node, *created, *from, *since;
 		bool is_bound;
-	} cases[] = {{"23:10:01", "n1", false}, {"23:11:00", "", true}, {"23:59:59", "", false}};
+	} cases[] = {{"n2", "23:10:01", "n1", "23:10:00", false},
+		     {"n2", "23:12:00", "n1", "23:10:00", false},
+		     {"n2", "23:59:59", "n1", "23:59:59", true},
+		     {"n1", "23:30:00", "", "23:30:00", true}};
 	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
 	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
 
+	json_set(f.results[FACT_SERVICE_EVENTS].value, "{'items':[]}");
+	add_move(&f, "23:00:00", "n2", "n1");
 	add_move(&f, "23:10:00", "n1", "n2");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		set_owner(&f, "n2", cases[i].created);
+		set_owner(&f, cases[i].node, cases[i].created);
 		_cleanup_(json_putp) json_object *status = status_build(&f, NULL);
 		json_object *service = json_item(kube_json_get(status, "services"), 0);
 		json_object *by = json_item(kube_json_get(service, "announcedBy"), 0);
 
 		assert_string_equal(kube_json_str(by, "from"), cases[i].from);
+		assert_non_null(strstr(kube_json_str(by, "since"), cases[i].since));
 		assert_int_equal(json_flag(by, "sinceOrEarlier"), cases[i].is_bound);
 	}
 }

@@ -51,7 +51,10 @@ base:
         status: {node: n1, serviceName: web, serviceNamespace: a, interfaces: [{name: eth0}]}
   servicebgpstatuses: {items: []}
   events: {items: []}
-  service-events: {items: []}
+  service-events:
+    items:
+      - &assigned {reason: nodeAssigned, source: {host: n1}, involvedObject: {namespace: a, name: web, uid: u1}, lastTimestamp: "2025-12-31T23:50:00Z",
+                   metadata: {namespace: a, annotations: {metallb.io/previous-node: ""}}}
   pools:
     items:
       - &pool
@@ -95,7 +98,7 @@ cases:
       configurationstate-crd: forbidden
       configurationstates: {items: [{metadata: {name: speaker-n1}, status: {health: {node: n1, state: Up}}}]}
 
-  # The upgrade recreated the ServiceL2Status, so its age says nothing about the last move.
+  # The new speaker has only resumed the announcement.
   - id: speakers-upgraded
     exit: 0
     facts:
@@ -130,13 +133,13 @@ cases:
       servicel2statuses: {items: [{<<: *by1, metadata: {name: l2-1, namespace: ns, creationTimestamp: "2025-12-31T23:59:00Z"}}]}
       service-events:
         items:
-          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
+          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:59:01Z",
              metadata: {namespace: a, annotations: {metallb.io/previous-node: n2, metallb.io/cause: it did not answer for 602 ms}}}
-          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
+          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T22:00:00Z",
              metadata: {namespace: a, annotations: {metallb.io/previous-node: n3, metallb.io/cause: both announced it}}}
-          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
+          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:59:30Z",
              metadata: {namespace: tenant, annotations: {metallb.io/previous-node: n9, metallb.io/cause: forged}}}
     text: |
@@ -146,7 +149,7 @@ cases:
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
-      a/web    198.51.100.1  n1            60s
+      a/web    198.51.100.1  n1            59s
                from n2: it did not answer for 602 ms
 
   - id: long-names
@@ -179,7 +182,7 @@ cases:
       a/web    198.51.100.1  n1            10m
       production/a-name-that-leaves-no-room
                198.51.100.2,2001:db8:1234:5678:9abc:def0:1234:5678
-                             n2            10s
+                             n2            at least 10s
 
   # BGP: two nodes, one or both of the sessions down
   - id: session-refused
@@ -278,7 +281,7 @@ cases:
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY        SINCE
-      a/web    198.51.100.1  n2 to BGP peer tor  10m
+      a/web    198.51.100.1  n2 to BGP peer tor  30s
 
       BGPPEER  NODE  SESSION      SINCE
       tor      n1    Down         60s
@@ -979,14 +982,28 @@ cases:
   - id: rollout-between-pods
     exit: 0
     problems: 0
-    facts:
+    facts: &between-pods
       daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
       pods: {items: [*speaker2]}
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
       servicel2statuses: {items: []}
-      configurationstates:
-        items:
-          - *n1-restarting
-    names: ["WAIT a/web", "a speaker pod is being replaced"]
+      configurationstates: {items: [*n1-restarting]}
+    names: ["WAIT a/web has no current report"]
+    contains: "198.51.100.1  unknown"
+  - id: rollout-leaves-the-status-of-a-withdrawn-vip
+    exit: 1
+    facts: {<<: *between-pods, servicel2statuses: {items: [*by1]}, l2advertisements: {items: []}}
+    names: ["BAD a/web (198.51.100.1) is not announced: no L2Advertisement"]
+  - id: rollout-while-the-router-is-down
+    exit: 1
+    facts: {<<: [*bgp, *between-pods], servicebgpstatuses: {items: []}}
+    contains: NOT ANNOUNCED
+  - id: speakers-catch-up-after-an-api-outage
+    exit: 0
+    facts:
+      servicel2statuses: {items: []}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:20Z"}}}]}
+    why: &late ["waiting announced: a/web has no current report"]
   - id: rollout-pod-unschedulable
     exit: 1
     problems: 1
@@ -1434,7 +1451,7 @@ cases:
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
-      a/web    198.51.100.1  n1            10m
+      a/web    198.51.100.1  n1            at least 10m
 
   # workloads
   - id: webhook-server-scaled-down
@@ -1665,7 +1682,7 @@ cases:
         items:
           - &n1-session-down {metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Down, lastError: closed}}
           - &n2-session-up {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Established}}
-    contains: "n2 to BGP peer tor  10m"
+    contains: "n2 to BGP peer tor  at least 10m"
     why: ["warning bgp-sessions: BGPPeer tor: session down on n1"]
   - id: first-of-two-advertisements-has-all-peers
     exit: 1
@@ -1972,18 +1989,18 @@ cases:
   - id: readiness-probe-is-pending-beside-the-only-pod
     exit: 0
     facts:
-      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
       pods: {items: [{<<: *speaker1, status: {phase: Running, containerStatuses: [{state: {running: {startedAt: "2025-12-31T23:59:30Z"}}}]}}, *speaker2]}
       services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
       servicel2statuses: {items: []}
-    why: *not-yet
+    contains: "speakers  1 of 2 Ready" # The DaemonSet's status lags behind.
+    why: *late
   - id: session-of-a-new-speaker-is-not-up-yet
     exit: 0
     facts: &new-speaker
       <<: [*probe-pending, *bgp]
       services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
       bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Connecting, lastTransitionTime: "2025-12-31T23:59:55Z"}}]}
-    why: ["waiting bgp-sessions: BGPPeer tor: session down on n1", note bgp-sessions, "waiting announced: a/web (198.51.100.1) is not announced yet"]
+    why: ["waiting bgp-sessions: BGPPeer tor: session down on n1", note bgp-sessions, "waiting announced: a/web has no current report"]
   - id: router-ignores-a-new-speaker
     exit: 1
     facts:
@@ -2103,7 +2120,7 @@ cases:
   - id: most-permissions-missing
     exit: 2
     facts: {services: "services is forbidden", lease: "leases is forbidden"}
-    names: ["? no permission to read lease, services", "Fix: ask an administrator for get, list and watch permissions"]
+    names: ["? no permission to read lease, services", "Fix: ask an administrator for get, list and watch permissions", "metallb-system:viewer (Helm: RELEASE:viewer)"]
 
   - id: pod-security-rejects-speakers
     exit: 1
