@@ -88,8 +88,8 @@ def test_checksums():
     assert sums[platform["uri"].rsplit("/", 1)[1]] == platform["sha256"]
 
 
-@pytest.mark.parametrize("page", ["getting-started", "how-to/installation", "how-to/manifest", "how-to/upgrade", "how-to/migration",
-                                  "how-to/migration-rollback"])
+@pytest.mark.parametrize("page", ["getting-started", "how-to/installation", "how-to/manifest", "how-to/upgrade", "how-to/migration-manifest",
+                                  "how-to/migration-configmap", "how-to/migration-rollback"])
 def test_documented_files_are_in_the_release(page):
     release = build()
     text = (ROOT / f"docs/{page}.md").read_text().replace("$VERSION", release.version).replace("amd64", ARCH)

@@ -135,7 +135,7 @@ To keep the resources, and manage them with kubectl from now on, run this comman
 {{- range dig "items" list (lookup "apps/v1" "DaemonSet" $ns "") }}
 {{- if and (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "frr-k8s") (include "metallb.isOwned" (dict "root" $ "live" .)) }}
 {{- $peers := dig "items" list (lookup "metallb.io/v1beta2" "BGPPeer" $ns "") }}
-{{- $fix := "First follow \"Move BGP from the bundled frr-k8s\" in docs/how-to/migration.md" }}
+{{- $fix := "First follow \"Move BGP from the bundled frr-k8s\" in docs/how-to/migration-frr-k8s.md" }}
 {{- range list . $crd (lookup "v1" "ServiceAccount" $ns (.spec.template.spec.serviceAccountName | default "default")) }}
 {{- if and (or $peers $own) (include "metallb.isPruned" (dict "root" $ "live" .)) }}
 {{- fail (printf "Helm would delete %s %s, which the BGP sessions of all nodes depend on. %s" .kind .metadata.name $fix) }}
@@ -144,7 +144,7 @@ To keep the resources, and manage them with kubectl from now on, run this comman
 {{- if not $.Values.frrk8s.external }}
 {{- range $peer := $peers }}
 {{- with get $ownSessions (list .spec.vrf .spec.peerAddress .spec.interface | compact | join " ") }}
-{{- fail (printf "FRRConfiguration %s would keep the session of BGPPeer %s in frr-k8s. Follow \"Keep your own FRRConfigurations\" in docs/how-to/migration.md" . $peer.metadata.name) }}
+{{- fail (printf "FRRConfiguration %s would keep the session of BGPPeer %s in frr-k8s. Follow \"Keep your own FRRConfigurations\" in docs/how-to/migration-frr-k8s.md" . $peer.metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -7,21 +7,32 @@ import re
 import shutil
 import tempfile
 
+from tests.cluster.images import PROJECT
 from tests.e2e.cli.doctor import run_doctor
 from tests.e2e.cli.plugin import PROGRAM
 from tests.kubeadm import docs, release
 from tests.kubeadm.node import run_shell
 
+# The sections that replace MetalLB's manifests.
+STOP, STOP_OLD = "Delete MetalLB's controller", "Before v0.14.2, delete the speakers"
+INSTALL, REVOKE = "Install metallb-c", "Delete MetalLB's permissions"
+
 
 def page_of(heading):
     """Returns the page of the migration guide that has this section."""
-    return "how-to/migration-rollback" if heading.startswith(("Roll back", "Move BGP back")) else "how-to/migration"
+    (page,) = (path for path in PROJECT.glob("docs/how-to/migration*.md") if re.search(rf"(?m)^#+ (\d\. )?{re.escape(heading)}$", path.read_text()))
+    return f"how-to/{page.stem}"
 
 
 def documented(heading, *steps):
     """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
     found = docs.steps(page_of(heading), heading)
     return [line for step in steps or found for line in found[step] if line.startswith(("kubectl ", "if kubectl "))]
+
+
+def sections(*headings):
+    """Returns the commands of these sections."""
+    return [line for heading in headings for line in documented(heading)]
 
 
 def run_with_release_files(cluster, lines, files=None):
@@ -40,7 +51,7 @@ def run_with_release_files(cluster, lines, files=None):
 def carry_over_settings(cluster):
     """Creates the MetalLB resource as documented, and runs the commands that doctor prints. Returns their number."""
     heading = "Carry over the settings"
-    run_with_release_files(cluster, documented(heading), {"settings.yaml": docs.yaml_example("how-to/migration", heading)})
+    run_with_release_files(cluster, documented(heading), {"settings.yaml": docs.yaml_example(page_of(heading), heading)})
     fixes = re.findall(r"Fix: (kubectl -n \S+ patch metallb .*)", run_doctor(cluster)[1])
     for fix in fixes:
         run_shell([], fix, cluster.kubectl_env())

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from tests.e2e.cli.doctor import PROXY, doctor_findings, proxy_config_fixture, run_doctor, workload  # noqa: F401
-from tests.e2e.cli.migration_guide import documented
+from tests.e2e.cli.migration_guide import STOP, sections
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.install.metallb_resource import conditions
 from tests.e2e.lab import SYSTEM
@@ -110,7 +110,7 @@ def test_without_a_cluster(tmp_path):
 def test_old_webhook_registration(lab, cluster, webhooks, named, deleted):
     """doctor names the registration of MetalLB v0.13.3. The migration guide deletes it, but not another project's."""
     name, registration = "validating-webhook-configuration", metallb.webhooks("absent")
-    (command,) = [line for line in documented("Replace MetalLB", 1) if name in line]
+    (command,) = [line for line in sections(STOP) if name in line]
     (webhook,) = registration["webhooks"]
     webhook["rules"][0].update(apiVersions=["*"], resources=["ipaddresspools"])
     cluster.api.create({**registration, "metadata": {"name": name}, "webhooks": [{**webhook, "name": each} for each in webhooks]})

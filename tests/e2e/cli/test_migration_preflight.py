@@ -14,7 +14,7 @@ import pytest
 from tests.cluster import Cluster
 from tests.cluster.workloads import wait_established
 from tests.e2e.cli.doctor import doctor_findings, run_doctor, workload
-from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
+from tests.e2e.cli.migration_guide import INSTALL, STOP, STOP_OLD, carry_over_settings, documented, run_with_release_files, sections
 from tests.e2e.cli.plugin import PROGRAM, config_map, obj, slice_of
 from tests.e2e.install.bare import ROOT, addresses, custom, preassigned_ips, service
 from tests.e2e.lab import SYSTEM, Lab, wait_installed
@@ -63,7 +63,7 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     old.kubectl("-n", SYSTEM, "create", "secret", "generic", "memberlist", "--from-literal=secretkey=old")
     run_with_release_files(old, documented("Migrate from the ConfigMap of v0.9 to v0.12"))
     carry_over_settings(old)
-    run_with_release_files(old, documented("Replace MetalLB", 1, 2, 3))
+    run_with_release_files(old, sections(STOP, STOP_OLD, INSTALL))
     wait_installed(old, 120)
     service(old, "new")
     assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in assigned.values()

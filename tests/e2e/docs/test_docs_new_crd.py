@@ -11,7 +11,7 @@ import threading
 import pytest
 
 from tests.cluster.real import assets_directory
-from tests.kubeadm import docs
+from tests.e2e.cli.migration_guide import documented
 from tests.kubeadm.node import run_shell
 
 VERSION = "apiextensions.k8s.io/v1"
@@ -48,7 +48,7 @@ class Stub(http.server.BaseHTTPRequestHandler):
 
 @pytest.mark.parametrize("heading", ["Carry over the settings", "Migrate from the ConfigMap of v0.9 to v0.12"])
 def test_wait_for_a_new_crd(heading, tmp_path):
-    waits = [line for line in docs.commands("how-to/migration", heading) if line.startswith("kubectl wait")]
+    waits = [line for line in documented(heading) if line.startswith("kubectl wait")]
     (tmp_path / waits[0].split()[-1]).write_text(json.dumps(CRD))
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Stub) as server:
         server.statuses = list(STATUSES)

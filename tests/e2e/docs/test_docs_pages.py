@@ -236,7 +236,7 @@ def test_checks_detect_mistakes(check, text):
     assert len(list(check(Page(ROOT / "docs/page.md", f"# Page\n\n{text}\n")))) == 1
 
 
-@pytest.mark.parametrize("name", ["migration.md", "migration-rollback.md"])
+@pytest.mark.parametrize("name", ["migration-frr-k8s.md", "migration-rollback.md"])
 def test_references_to_steps_link_to_those_steps(name):
     page = read(ROOT / "docs/how-to" / name)
     text, link = "\n".join(page.prose), r"\[[Ss]tep (\d)[^]]*\]\(([^)#]*)#([^)]+)\)"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows docs/how-to/migration.md and migration-rollback.md with each tool. Flux and Argo CD are replayed with Helm and kubectl.
+"""Follows docs/how-to/migration*.md with each tool. Flux and Argo CD are replayed with Helm and kubectl.
 
 Every class has these steps: install MetalLB, prepare, upgrade, finish, and roll back. The guide's commands run as printed,
 except that MetalLB's chart is a directory, and that a wait which is meant to fail gets a short timeout.
@@ -11,7 +11,7 @@ import shutil
 
 import yaml
 
-from tests.e2e.cli.migration_guide import carry_over_settings, page_of
+from tests.e2e.cli.migration_guide import INSTALL, REVOKE, STOP, carry_over_settings, page_of
 from tests.e2e.docs.steps import paste, step
 from tests.e2e.install.chart_lab import environment, speakers
 from tests.e2e.install.old_metallb import FRR_K8S, NATIVE, OLD_CHART, OLD_MANIFEST
@@ -19,8 +19,8 @@ from tests.e2e.lab import SYSTEM
 from tests.helm import chart
 from tests.kubeadm import docs
 
-PAGE, ROLLBACK = "how-to/migration", "how-to/migration-rollback"
-ONE_NODE, FROM_CHART, REPLACE = "With BGPPeers, move one node first", "Migrate from MetalLB's chart", "Replace MetalLB"
+ROLLBACK, ONE_NODE_BACK = "how-to/migration-rollback", "With BGPPeers, roll back one node"
+SAVE, UPGRADE, SYNC = "Save the release", "Upgrade all nodes", "Commit and sync"
 MOVE, MOVE_BACK = "Move BGP from the bundled frr-k8s", "Move BGP back to the bundled frr-k8s"
 PROTECT = "Protect frr-k8s from pruning"
 TO_CHART, TO_MANIFESTS, WITH_GITOPS = "Roll back to MetalLB's chart", "Roll back to MetalLB's manifests", "Roll back with GitOps"
@@ -33,10 +33,16 @@ def inline(heading, start):
     return next((span for span in re.findall(r"`([^`\n]+)`", docs.section(page_of(heading), heading)) if span.startswith(start)), "")
 
 
+def printed(heading, number=None):
+    """Returns the lines of a numbered step, or else a section's unnumbered commands."""
+    return step(page_of(heading), heading, number).splitlines() if number else docs.commands(page_of(heading), heading)
+
+
 class Admin:
     """Pastes commands into a shell in `directory`. `old` is from old_metallb.py, and `bgp` is its backend, or None without BGPPeers."""
 
     helm, shell, release = "helm", "bash", "metallb"
+    one_node = None  # the section that moves one node first
 
     def __init__(self, cluster, directory, old, bgp=None):
         self.cluster, self.directory, self.old, self.bgp = cluster, directory, old, bgp
@@ -75,7 +81,7 @@ class Admin:
 
     def follow(self, heading, *numbers):
         """Runs the numbered steps of a section, or else its unnumbered commands."""
-        return self.run(*([step(page_of(heading), heading, number) for number in numbers] or docs.commands(page_of(heading), heading)))
+        return self.run(*(line for number in numbers or [None] for line in printed(heading, number)))
 
     def wait(self, command):
         """Runs a guide's command that waits for the rollout, which cannot finish with a missing image."""
@@ -88,7 +94,7 @@ class Admin:
 
     def check_sessions(self):
         self.wait_for_first_speaker()
-        self.follow(ONE_NODE, 3)
+        self.follow(self.one_node, 2)
 
     def upgrade(self):
         """Runs the migration. With native BGP, move_first_node() and move_other_nodes() are its two halves."""
@@ -115,16 +121,18 @@ class Admin:
 
 
 class Helm(Admin):
+    one_node = "With BGPPeers, upgrade one node"
+
     def install(self):
         (self.directory / "values.json").write_text(json.dumps(self.old.values))
         self.run(f"helm install metallb {OLD_CHART} -n {SYSTEM} --values values.json")
 
     def prepare(self):
-        self.run(step(PAGE, MOVE, 1) if self.bgp == FRR_K8S else "\n".join(docs.commands(PAGE, FROM_CHART)[:-2]))
+        self.run(*printed(MOVE, 1) if self.bgp == FRR_K8S else printed(SAVE))
 
     def commands(self):
         """Returns the guide's upgrade, and its command that waits."""
-        return step(PAGE, MOVE, 2).splitlines() if self.bgp == FRR_K8S else docs.commands(PAGE, FROM_CHART)[-2:]
+        return printed(MOVE, 2) if self.bgp == FRR_K8S else printed(UPGRADE)
 
     def move_all_nodes(self):
         upgrade, wait = self.commands()
@@ -134,7 +142,7 @@ class Helm(Admin):
     move_other_nodes = move_all_nodes
 
     def move_first_node(self):
-        self.run(f"{self.commands()[0]} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
+        self.follow(self.one_node, 1)
 
     def finish(self):
         if self.bgp == FRR_K8S:
@@ -146,7 +154,7 @@ class Helm(Admin):
         if self.bgp == FRR_K8S:
             self.follow(MOVE_BACK, 1, 2, 3)
         if self.bgp == NATIVE:
-            self.run(f"{step(ROLLBACK, TO_CHART, 3).strip()} {inline(ONE_NODE, '--set')}", step(PAGE, ONE_NODE, 1))
+            self.run(f"{step(ROLLBACK, TO_CHART, 3).strip()} {inline(ONE_NODE_BACK, '--set')}", *printed(ONE_NODE_BACK, 1))
             check_first_node()
         self.follow(TO_CHART, 3)
 
@@ -159,6 +167,7 @@ class Helm3(Helm):
 
 
 class ArgoCd(Admin):
+    one_node = "With BGPPeers, sync one node"
     finish, finish_rollback = Helm.finish, Helm.finish_rollback
 
     def reconcile(self, source, values):
@@ -176,12 +185,12 @@ class ArgoCd(Admin):
             self.follow(PROTECT, 1)
 
     def move_all_nodes(self, values=None):
-        self.follow("Migrate with GitOps")
-        self.reconcile(self.chart, yaml.safe_load(docs.yaml_example(PAGE, PROTECT)) if self.bgp == FRR_K8S else values or {})
+        self.follow(SYNC)
+        self.reconcile(self.chart, yaml.safe_load(docs.yaml_example(page_of(PROTECT), PROTECT)) if self.bgp == FRR_K8S else values or {})
 
     def move_first_node(self):
         self.move_all_nodes(ON_DELETE)
-        self.follow(ONE_NODE, 1)
+        self.follow(self.one_node, 1)
 
     def move_other_nodes(self):
         self.reconcile(self.chart, {})
@@ -195,7 +204,7 @@ class ArgoCd(Admin):
             self.run(step(ROLLBACK, MOVE_BACK, 1).splitlines()[1])
             self.follow(MOVE_BACK, 2, 3)
         if self.bgp == NATIVE:
-            self.follow(ONE_NODE, 1)
+            self.follow(ONE_NODE_BACK, 1)
             check_first_node()
         self.revert()
 
@@ -233,7 +242,7 @@ class FluxWithoutReleaseName(Flux):
 
 
 class Kubectl(Admin):
-    prefix = ""
+    prefix, one_node = "", "With BGPPeers, install on one node"
 
     def render(self):
         return self.run(f"'{chart.ROOT}/hack/render' --image {self.image}:latest -")
@@ -244,25 +253,27 @@ class Kubectl(Admin):
     def prepare(self):
         carry_over_settings(self.cluster)
 
-    def apply(self):
+    def apply(self, command):
         (self.directory / "metallb-c.yaml").write_text(self.render())
-        self.run(step(PAGE, REPLACE, 3).splitlines()[0])
+        self.run(command)
 
     def move_all_nodes(self):
-        self.follow(REPLACE, 1)
-        self.apply()
-        self.wait(step(PAGE, REPLACE, 3).splitlines()[1])
+        apply, wait = printed(INSTALL)
+        self.follow(STOP)
+        self.apply(apply)
+        self.wait(wait)
 
     def move_first_node(self):
-        self.follow(REPLACE, 1)
-        self.follow(ONE_NODE, 2)
-        self.apply()
+        hold, apply = printed(self.one_node, 1)
+        self.run(*printed(STOP), hold)
+        self.apply(apply)
 
     def move_other_nodes(self):
-        self.follow(ONE_NODE, 4)
+        self.follow(self.one_node, 3)
+        self.apply(printed(INSTALL)[0])
 
     def finish(self):
-        self.follow(REPLACE, 4)
+        self.follow(REVOKE)
 
     def revert(self):
         self.follow(TO_MANIFESTS, 3)
@@ -270,11 +281,11 @@ class Kubectl(Admin):
     def roll_back(self, check_first_node):
         self.follow(TO_MANIFESTS, 1)
         if self.bgp:
-            self.follow(ONE_NODE, 2)
+            self.follow(ONE_NODE_BACK, 2)
         self.revert()
         if self.bgp:
             check_first_node()
-            self.follow(ONE_NODE, 4)
+            self.follow(ONE_NODE_BACK, 3)
 
     def finish_rollback(self):
         self.follow(TO_MANIFESTS, 4, 5)
@@ -302,13 +313,13 @@ class ManifestWithGitOps(Kubectl):
         super().prepare()
         wait_for_garbage_collector(self.cluster)  # The rollback prunes the CRD.
 
-    def apply(self):
-        self.follow("Migrate with GitOps")
+    def apply(self, command):
+        self.follow(SYNC)
         self.sync(chart.objects(self.render()))
 
     def move_all_nodes(self):
-        self.follow(REPLACE, 1)
-        self.apply()
+        self.follow(STOP)
+        self.apply(None)
 
     def finish(self):
         """Pruning has deleted MetalLB's RBAC permissions."""

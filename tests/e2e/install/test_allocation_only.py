@@ -73,5 +73,5 @@ def test_allocation_without_speakers(cluster, tmp_path, installer):
     shell(cluster, f"kubectl -n {SYSTEM} annotate deployment --all metallb.io/allocation-only-")
     assert "the speaker is not installed" in plugin(1, "status")
     if installer is with_manifest:
-        cluster.apply(docs.yaml_example("how-to/migration", "Carry over the settings"))
+        cluster.apply(docs.yaml_example("how-to/migration-manifest", "Carry over the settings"))
         wait_installed(cluster)

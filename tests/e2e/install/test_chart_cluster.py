@@ -19,6 +19,7 @@ from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, preass
 from tests.e2e.install.chart_lab import (  # noqa: F401
     all_speakers_metallb_c, cluster_fixture, is_registered, policies, shell, speakers,
 )
+from tests.e2e.install.migrations import SAVE, UPGRADE, printed
 from tests.e2e.lab import SYSTEM
 from tests.e2e.security.tokens import Token
 from tests.helm import chart, metallb
@@ -48,7 +49,7 @@ def documented(section):
 
 def migration_commands(helm, directory):
     """Returns the commands up to the upgrade, without the last one, which waits for the rollout."""
-    return [for_helm(helm, directory, line) for line in docs.commands("how-to/migration", "Migrate from MetalLB's chart")[:-1]]
+    return [for_helm(helm, directory, line) for line in (*printed(SAVE), printed(UPGRADE)[0])]
 
 
 def rollback_commands(helm, directory, *numbers):

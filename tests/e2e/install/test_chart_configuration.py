@@ -427,7 +427,7 @@ def test_migrate_with_gitops(cluster, source):
 
     with pytest.raises(Exception, match="spec.conversion.strategy: Required value"):
         sync(cluster, new, old)
-    (command,) = documented("Migrate with GitOps")
+    (command,) = documented("Commit and sync")
     shell(cluster, command)
     sync(cluster, new, old)
     cluster.wait_for(lambda: all_speakers_metallb_c(cluster) and is_registered(cluster), 180, "the rollout")

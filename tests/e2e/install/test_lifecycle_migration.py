@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The procedures of docs/how-to/migration.md and migration-rollback.md: each VIP has one owner after every step.
+"""The procedures of docs/how-to/migration*.md: each VIP has one owner after every step.
 
 MetalLB's speakers are simulated by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. MetalLB's
 controller is an idle Deployment, and the test writes the Service status and the gossip Secret.
@@ -12,7 +12,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.cli.doctor import doctor_findings
-from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
+from tests.e2e.cli.migration_guide import INSTALL, REVOKE, STOP, carry_over_settings, documented, run_with_release_files, sections
 from tests.e2e.cli.status_output import cli
 from tests.e2e.install.bare import addresses, bare_cluster, elected, preassigned_ips, service
 from tests.e2e.install.metallb_objects import install_metallb, speakers
@@ -112,13 +112,13 @@ def migrate_one_node(cluster, monitor):
     assert doctor_findings(cluster)[0] == 0
 
     old = speakers(cluster, "metallb/speaker")
-    run_with_release_files(cluster, documented("Replace MetalLB", 1))
+    run_with_release_files(cluster, sections(STOP))
     assert speakers(cluster, "metallb/speaker") == old
     monitor.settled("MetalLB's speakers without a DaemonSet")
 
     # Pause the rollout halfway: the new DaemonSet considers a pod with this label up to date.
     cluster.kubectl("-n", SYSTEM, "label", "pod", old[last.name], "pod-template-generation=1")
-    run_with_release_files(cluster, documented("Replace MetalLB", 3)[:1])
+    run_with_release_files(cluster, sections(INSTALL)[:1])
     cluster.wait_for(lambda: first.name in speakers(cluster, "metallb-c"), 120, "the first new speaker")
     monitor.settled("both kinds of speakers")
     assert cluster.get("Secret", "memberlist", SYSTEM)["data"] == key
@@ -132,7 +132,7 @@ def migrate(cluster, monitor):
     change_key(cluster, monitor, cluster.nodes[0])
     cluster.kubectl("-n", SYSTEM, "label", "pod", remaining, "pod-template-generation-")
     cluster.wait_for(lambda: not cluster.get("Pod", remaining, SYSTEM), 60, "the rollout to continue")
-    run_with_release_files(cluster, documented("Replace MetalLB", 3, 4))
+    run_with_release_files(cluster, sections(INSTALL, REVOKE))
     assert len(speakers(cluster, "metallb-c")) == len(cluster.nodes)
     monitor.settled("migrated", any_owner=True)
     assert "^storage0$" in cluster.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]["excludel2.yaml"]

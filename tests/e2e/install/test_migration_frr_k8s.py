@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The procedures of docs/how-to/migration.md for MetalLB's bundled frr-k8s, under traffic. MetalLB and frr-k8s are stand-ins."""
+"""The procedures of docs/how-to/migration*.md for MetalLB's bundled frr-k8s, under traffic. MetalLB and frr-k8s are stand-ins."""
 
 import re
 import signal
@@ -13,7 +13,7 @@ from tests.e2e.install import stand_in_chart
 from tests.e2e.install.bare import bare_fixture  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
 from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, installed, migrate, roll_back, stall
-from tests.e2e.install.migrations import MOVE, PAGE, ArgoCd, Flux, Helm, Helm3
+from tests.e2e.install.migrations import MOVE, ArgoCd, Flux, Helm, Helm3
 from tests.e2e.install.old_metallb import FRR_K8S, StandIn
 from tests.e2e.lab import SYSTEM
 from tests.helm import chart
@@ -111,7 +111,7 @@ def test_own_frr_configuration_is_untouched(cluster, tmp_path):
         heading, drops = "Keep your own FRRConfigurations", site.drops()
         assert_rejected(site, "would keep the session of BGPPeer tor")
         site.doctor(1, heading)
-        (tmp_path / "keep.yaml").write_text(docs.yaml_example(PAGE, heading))
+        (tmp_path / "keep.yaml").write_text(docs.yaml_example("how-to/migration-frr-k8s", heading))
         with site.traffic("keeping frr-k8s"):
             site.admin.follow(heading)
             site.wait_for(OURS)

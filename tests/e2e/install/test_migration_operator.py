@@ -13,7 +13,7 @@ from tests.e2e.cli.doctor import run_doctor
 from tests.e2e.install.bare import ROOT, bare_fixture, custom  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
 from tests.e2e.install.migration_site import OURS, installed, migrate, roll_back
-from tests.e2e.install.migrations import REPLACE, ROLLBACK, TO_MANIFESTS, Kubectl
+from tests.e2e.install.migrations import INSTALL, ROLLBACK, TO_MANIFESTS, Kubectl, printed
 from tests.e2e.install.old_metallb import OLD_MANIFEST, StandIn
 from tests.e2e.lab import SYSTEM
 from tests.helm import chart, metallb
@@ -82,7 +82,7 @@ class Operator(Kubectl):
         super().move_all_nodes()
 
     def finish(self):
-        self.follow(REPLACE, 4)
+        super().finish()
         self.follow(FROM_OPERATOR, 3)
 
     def revert(self):
@@ -115,7 +115,7 @@ def test_there_and_back(cluster, tmp_path):
 
 def test_manifest_applied_over_the_operator(cluster, tmp_path):
     with installed(Operator(cluster, tmp_path, OperatorStandIn())) as site:
-        site.admin.apply()
+        site.admin.apply(printed(INSTALL)[0])
         cluster.wait_for(lambda: cluster.get("Secret", "memberlist-keys", SYSTEM), 120, "our operator's own gossip key")
         site.admin.reconcile()
         assert site.doctor(1, f'"{FROM_OPERATOR}" in the migration guide, from its first step').count("Fix:") == 1

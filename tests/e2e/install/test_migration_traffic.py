@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The procedures of docs/how-to/migration.md for layer 2 and native BGP, under traffic: forward, halfway and back.
+"""The procedures of docs/how-to/migration*.md for layer 2 and native BGP, under traffic: forward, halfway and back.
 
 MetalLB is the release in $METALLB_UPSTREAM, or else a stand-in.
 """
@@ -22,7 +22,7 @@ from tests.e2e.install.chart_lab import cluster_fixture  # noqa: F401
 from tests.e2e.install.metallb_resource import patch
 from tests.e2e.install.migration_site import OURS, STALL_S, THEIRS, UNAUTHORIZED, installed, migrate, roll_back, stall
 from tests.e2e.install.migrations import (
-    ONE_NODE, PAGE, ROLLBACK, TO_CHART, TO_MANIFESTS, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps,
+    ROLLBACK, TO_CHART, TO_MANIFESTS, ArgoCd, Flux, FluxWithoutReleaseName, Helm, Helm3, Kubectl, ManifestWithGitOps, printed,
 )
 from tests.e2e.install.old_metallb import NATIVE, OLD_CHART, Real, StandIn
 from tests.e2e.lab import SYSTEM
@@ -95,7 +95,7 @@ def test_refused_session_costs_one_node(cluster, tmp_path, tool):
             with site.refusing():
                 admin.move_first_node()
                 admin.wait_for_first_speaker()
-                admin.run_failing(f"{step(PAGE, ONE_NODE, 3).strip()} --timeout=5s")
+                admin.run_failing(f"{printed(admin.one_node, 2)[0]} --timeout=5s")
                 assert site.advertisers() == site.nodes_with(THEIRS) == others
                 output = site.doctor(1, f"session down on {admin.node.name}", f"({site.local[admin.node.name]}) is not announced")
                 assert UNAUTHORIZED in output or tool is not ArgoCd, output

@@ -18,7 +18,7 @@ from tests.e2e.install.bare import bare_fixture  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture, shell, speakers  # noqa: F401
 from tests.e2e.install.metallb_resource import conditions, patch, speaker_daemonset, wait_available
 from tests.e2e.install.migration_site import OURS, installed
-from tests.e2e.install.migrations import PAGE, REPLACE, Helm, Kubectl
+from tests.e2e.install.migrations import INSTALL, STOP, Helm, Kubectl, printed
 from tests.e2e.install.net_admin import MESSAGE, denied
 from tests.e2e.install.old_metallb import StandIn
 from tests.e2e.install.policies import admission_policy
@@ -93,10 +93,11 @@ def test_migration(cluster, tmp_path, tool):
                 shell(cluster, finding["command"])
                 assert preflight() == (0, [])
                 patch(cluster, {"dataPlane": None})
-                admin.follow(REPLACE, 1)
-                admin.apply()
+                apply, wait = printed(INSTALL)
+                admin.follow(STOP)
+                admin.apply(apply)
                 shell(cluster, wait_for_advice(cluster)["command"])
-                admin.run(step(PAGE, REPLACE, 3).splitlines()[1])
+                admin.run(wait)
             else:
                 upgrade, wait = admin.commands()
                 admin.run(upgrade)
