@@ -76,6 +76,13 @@ def assert_failover(cluster, owner):
     assert cluster.wait_healthy() is successor
 
 
+def assert_vip_leaves_before_kubeadm_upgrades(cluster, owner):
+    with ApiPoller(cluster, VIP, timeout=30) as poller:
+        cluster.follow(owner, "Upgrade Kubernetes")
+    assert poller.requests and (poller.errors, poller.moves) == ([], 1)
+    assert cluster.wait_healthy() is not owner
+
+
 def test_guide(kubeadm):
     admin, first = kubeadm.admin, kubeadm.nodes[0]
     assert kubeadm.owner() is first
@@ -93,4 +100,5 @@ def test_guide(kubeadm):
 
     assert_upgrade_is_hitless(kubeadm, first)
     assert_failover(kubeadm, first)
+    assert_vip_leaves_before_kubeadm_upgrades(kubeadm, kubeadm.owner())
     admin.wait_for_http(L2_VIP)

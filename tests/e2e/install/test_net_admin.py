@@ -12,7 +12,6 @@ from tests.cluster import Cluster
 from tests.cluster.images import helper_images, host_image
 from tests.cluster.markers import requires
 from tests.e2e.cli.plugin import PROGRAM
-from tests.e2e.docs.steps import step
 from tests.e2e.install import versions
 from tests.e2e.install.bare import bare_fixture  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture, shell, speakers  # noqa: F401
