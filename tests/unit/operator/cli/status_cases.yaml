@@ -2000,7 +2000,7 @@ cases:
       <<: [*probe-pending, *bgp]
       services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
       bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Connecting, lastTransitionTime: "2025-12-31T23:59:55Z"}}]}
-    why: ["waiting bgp-sessions: BGPPeer tor: session down on n1", note bgp-sessions, "waiting announced: a/web has no current report"]
+    why: ["waiting bgp-sessions: BGPPeer tor: session down on n1", "waiting announced: a/web has no current report"]
   - id: router-ignores-a-new-speaker
     exit: 1
     facts:
@@ -2040,7 +2040,7 @@ cases:
     exit: 1
     facts:
       <<: [{daemonsets: {items: [*half-migrated, &frr-k8s {metadata: {name: metallb-frr-k8s, namespace: ns}}]}, servicebgpstatuses: {items: []}, bgpsessions: {items: []}}, *only-on-n1, *bgp]
-    why: [warning workloads, note bgp-sessions, "unknown announced: a/web (198.51.100.1) may be announced by frr-k8s on n1"]
+    why: [warning workloads, "unknown announced: a/web (198.51.100.1) may be announced by frr-k8s on n1"]
   - id: frr-k8s-announces-no-layer-2-vip
     exit: 1
     facts: {<<: *only-on-n1, daemonsets: {items: [*half-migrated, *frr-k8s]}, bgppeers: *peers}
