@@ -84,7 +84,8 @@ def test_rejoining_node_emits_no_event(lab):
     owner.isolate()
     try:
         messages = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
-        lab.wait(lambda: status_nodes(lab) - {owner.name}, 10, "the other node in the status")  # rejoining earlier could keep the old owner
+        lab.wait(lambda: status_nodes(lab) - {owner.name}, 10, "the other node in the status")
+        time.sleep(7)  # After a shorter partition, as after a pause, the VIP returns.
     finally:
         owner.rejoin()
     other = lab.wait(lambda: (node := lab.owner(address)) is not owner and node, 20, "the new node as the only owner")
