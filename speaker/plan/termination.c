@@ -15,8 +15,9 @@
 /* Repeating the request gets past an error or a stalled connection. */
 #define READ_INTERVAL (500 * USEC_PER_MSEC)
 /*
- * A sign that the API server is going down counts when it appears again after this time. The first
- * read may fail because its connection was stale, and a stopping server may still return the pod.
+ * A sign that the API server is going down counts when it appears again after this time. All
+ * pending reads fail together if their connection was stale, and a stopping server may still return
+ * the pod.
  */
 #define RECHECK_AFTER    (100 * USEC_PER_MSEC)
 #define HANDOVER_TIMEOUT (1 * USEC_PER_SEC)     /* from the decision */
@@ -76,13 +77,15 @@ bool termination_tick(struct termination *t, const struct plan_context *ctx, use
 	return *ctx->opt->pod_name;
 }
 
-/* `count` counts the signs of one kind. */
-static void sign_add(struct termination *t, const struct plan_context *ctx, unsigned *count,
+/* `counts_at` is the time from which another sign of this kind decides, or 0 before the first. */
+static void sign_add(struct termination *t, const struct plan_context *ctx, usec_t *counts_at,
 		     const char *reason, usec_t now)
 {
-	if (++*count > 1)
+	if (!*counts_at)
+		*counts_at = now + RECHECK_AFTER;
+	else if (now >= *counts_at)
 		decide(t, ctx, TERMINATION_SHUTDOWN, reason, now);
-	t->read_at = MIN(t->read_at, now + RECHECK_AFTER);
+	t->read_at = *counts_at;
 }
 
 void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
@@ -92,7 +95,7 @@ void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 
 	/* A kubelet learns of a deletion from the API server, which stops with its node. */
 	if (is_pending(t) && result->status == 0)
-		sign_add(t, ctx, &t->n_unreachable, "the API server is unreachable", now);
+		sign_add(t, ctx, &t->unreachable_at, "the API server is unreachable", now);
 	if (!is_pending(t) || (!*uid && result->status != 404))
 		return;
 	const struct pod *pod = plan_own_pod(ctx);
@@ -109,7 +112,7 @@ void termination_recv_readyz(struct termination *t, const struct plan_context *c
 			     const struct kube_result *result, usec_t now)
 {
 	if (is_pending(t) && readyz_reports_shutdown(result->text))
-		sign_add(t, ctx, &t->n_stopping, "the API server is stopping", now);
+		sign_add(t, ctx, &t->stopping_at, "the API server is stopping", now);
 }
 
 usec_t termination_deadline(const struct termination *t)

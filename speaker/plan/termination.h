@@ -21,8 +21,9 @@ enum termination_cause {
 struct termination {
 	enum termination_cause cause; /* Once known, the cause does not change. */
 	bool pod_deleted;             /* TERMINATION_RESTART rests on evidence. */
-	unsigned n_unreachable;       /* reads of the pod that failed without an HTTP response */
-	unsigned n_stopping;          /* responses in which the API server reported its shutdown */
+	/* From these times on, another read without a response, or report of a shutdown, decides.
+	 */
+	usec_t unreachable_at, stopping_at;
 	usec_t begun_at, decided_at;
 	usec_t give_up_at; /* when to stop waiting for the API server */
 	usec_t read_at;    /* when to read the pod again */

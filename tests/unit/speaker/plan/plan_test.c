@@ -370,12 +370,15 @@ static void test_termination_without_response(void **ctx)
 	}
 }
 
-/* The API server stops with the node's other containers. One failed request may be a stale
- * connection. */
+/*
+ * The API server stops with the node's other containers. Requests that fail together may have
+ * shared one stale connection.
+ */
 static void test_termination_without_api_server(void **)
 {
 	struct lab *lab = lab_terminated(POD_RUNNING, OWN_NODE("True"));
 
+	pod_respond(lab, 0, "null");
 	pod_respond(lab, 0, "null");
 	run(lab, 500 * MS);
 	assert_undecided(lab);
@@ -408,6 +411,7 @@ static void test_termination_with_stopping_api_server(void **)
 		readyz_respond(lab, 0, NULL);
 	}
 	readyz_respond(lab, 500, stopping);
+	run(lab, 100 * MS);
 	assert_undecided(lab);
 	readyz_respond(lab, 500, stopping);
 	assert_exits(lab, SESSIONS_SHUTDOWN);
