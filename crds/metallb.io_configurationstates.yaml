@@ -202,6 +202,11 @@ spec:
                     type: array
                     items:
                       type: string
+                  keptIPs:
+                    description: IPs of the pools that another program keeps on the node, which automatic allocation skips.
+                    type: array
+                    items:
+                      type: string
                   rpFilter:
                     description: Interfaces on which reverse path filtering drops VIP traffic.
                     type: array

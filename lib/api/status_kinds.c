@@ -194,6 +194,7 @@ static const struct field health_fields[] = {
 	{"defaultGateways", FT_STRINGS, 0, STATE(gateways)},
 	{"announcedVIPs", FT_STRINGS, 0, STATE(announced)},
 	{"declinedVIPs", FT_STRINGS, 0, STATE(declined)},
+	{"keptIPs", FT_STRINGS, 0, STATE(kept)},
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 	{"addressesInPools", FT_LIST, FF_SKIP, .shape = &pool_address_shape},
 	{"linkDownRoutes", FT_LIST, FF_SKIP, .shape = &link_down_route_shape},

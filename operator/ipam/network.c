@@ -34,6 +34,7 @@ void network_ips_add_report(struct network_ips *list, const struct configuration
 
 	add_texts(list, &state->gateways, NETWORK_GATEWAY, NULL);
 	add_texts(list, &state->declined, NETWORK_HOST, NULL);
+	add_texts(list, &state->kept, NETWORK_PROGRAM, NULL);
 	for (size_t i = 0; i < state->subnets.n; i++) {
 		if (!prefix_parse(state->subnets.items[i], &subnet) ||
 		    subnet.len >= IP_BITS(subnet.ip.family) - 1)
@@ -119,6 +120,7 @@ const char *network_role_text(enum network_role role)
 {
 	static const char *const text[] = {
 		[NETWORK_HOST] = "in use by another host",
+		[NETWORK_PROGRAM] = "in use by another program on a node",
 		[NETWORK_ANYCAST] = "a subnet-router anycast address",
 		[NETWORK_BROADCAST] = "a broadcast address",
 		[NETWORK_GATEWAY] = "a default gateway",

@@ -13,7 +13,8 @@
 
 /* If an IP has several roles, the highest applies. */
 enum network_role {
-	NETWORK_HOST,    /* Declined: a host or a program on a node uses the IP, or did. */
+	NETWORK_HOST,    /* Declined: another host uses the IP, or did. */
+	NETWORK_PROGRAM, /* Another program keeps the IP on a node. */
 	NETWORK_ANYCAST, /* of an IPv6 subnet's routers (RFC 4291, section 2.6.1) */
 	NETWORK_BROADCAST,
 	NETWORK_GATEWAY,
@@ -42,7 +43,8 @@ struct network_ips {
 /* Returns whether the object describes a node's network. A new speaker's object may not yet. */
 static inline bool network_is_reported(const struct configuration_state *state)
 {
-	return state->subnets.n + state->gateways.n + state->announced.n + state->declined.n > 0;
+	return state->subnets.n || state->gateways.n || state->announced.n || state->declined.n ||
+	       state->kept.n;
 }
 
 /* Appends an IP, and copies `node`, which may be NULL. */
@@ -51,9 +53,9 @@ void network_ips_add(struct network_ips *list, const struct ip *ip, enum network
 /* Appends the IPs in the Node's status. */
 void network_ips_add_node(struct network_ips *list, const struct node *node);
 /*
- * Appends the default gateways and declined VIPs that a speaker reports, and the broadcast or
- * anycast address of each subnet. A /31 or /127 has none (RFC 3021, RFC 6164). Ignores malformed
- * entries.
+ * Appends the default gateways, declined VIPs and kept IPs that a speaker reports, and the
+ * broadcast or anycast address of each subnet. A /31 or /127 has none (RFC 3021, RFC 6164). Ignores
+ * malformed entries.
  */
 void network_ips_add_report(struct network_ips *list, const struct configuration_state *state);
 /* Appends the IPs in the Service's SERVICE_CONDITION_DECLINED. */

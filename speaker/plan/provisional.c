@@ -200,32 +200,37 @@ void provisional_fini(struct plan_context *ctx)
 
 /* ---- the report ---- */
 
-static void report_add(json_object *health, enum verdict verdict, const struct ip *ip)
+static void report_add(json_object *health, const char *member, const struct ip *ip)
 {
-	const char *member = verdict == VERDICT_USABLE ? "announcedVIPs" : "declinedVIPs";
 	char text[IP_STR_MAX];
 
-	if (verdict && json_length(kube_json_get(health, member)) < LISTED_MAX)
+	if (member && json_length(kube_json_get(health, member)) < LISTED_MAX)
 		json_append(json_child(health, member, "[]"), "%s", ip_format(ip, text));
 }
 
 void provisional_report(const struct plan_context *ctx, json_object *health)
 {
+	static const char *const members[] = {
+		[VERDICT_USABLE] = "announcedVIPs", [VERDICT_DECLINED] = "declinedVIPs"};
 	const struct health_node *self = health_self(ctx->health);
 	const char *address;
 	struct rd value;
 	struct ip ip;
 
-	json_set(health, "{'announcedVIPs':null, 'declinedVIPs':null}");
+	json_set(health, "{'announcedVIPs':null, 'declinedVIPs':null, 'keptIPs':null}");
 	table_for_each (&ctx->provisional, e) {
 		const struct results *r = e->value;
 
 		for (size_t i = 0; i < r->n; i++)
-			report_add(health, r->items[i].verdict, &r->items[i].ip);
+			report_add(health, members[r->items[i].verdict], &r->items[i].ip);
 	}
-	/* Declining these in advance keeps kube-proxy from taking their traffic even briefly. */
-	for (size_t pos = 0; (address = health_next_record(self, RECORD_ADDRESS, &pos, &value));)
-		if (ip_parse(address, &ip) && !vips_find(ctx->vips, &ip) &&
-		    node_addresses_find_holder(ctx, &ip))
-			report_add(health, VERDICT_DECLINED, &ip);
+	/* kube-proxy would take the traffic of these even if a Service had them unannounced. */
+	for (size_t pos = 0; (address = health_next_record(self, RECORD_ADDRESS, &pos, &value));) {
+		if (!ip_parse(address, &ip) || !node_addresses_find_holder(ctx, &ip))
+			continue;
+		const struct vip *vip = vips_find(ctx->vips, &ip);
+
+		if (!vip || !vip->served)
+			report_add(health, "keptIPs", &ip);
+	}
 }

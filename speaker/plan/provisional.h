@@ -25,8 +25,8 @@ void provisional_update(struct plan_context *ctx, const char *key,
 			const struct announce_service *in, const struct announce_decision *d,
 			usec_t now);
 /*
- * Sets "announcedVIPs" and "declinedVIPs" in `health`, or null for an empty list. A long list is
- * cut off, and continues when the operator has handled its start.
+ * Sets "announcedVIPs", "declinedVIPs" and "keptIPs" in `health`, or null for an empty list. A long
+ * list is cut off, and continues when the operator has handled its start.
  */
 void provisional_report(const struct plan_context *ctx, json_object *health);
 void provisional_fini(struct plan_context *ctx);

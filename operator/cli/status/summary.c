@@ -59,8 +59,9 @@ static void add_declined(const struct cluster *cl, json_object *pool)
 
 	for (size_t i = 0; i < cl->network.n; i++) {
 		const struct network_ip *e = &cl->network.items[i];
-		const struct config_pool *of =
-			e->role == NETWORK_HOST ? config_pool_of(cl->config, &e->ip) : NULL;
+		const struct config_pool *of = e->role == NETWORK_HOST || e->role == NETWORK_PROGRAM
+						       ? config_pool_of(cl->config, &e->ip)
+						       : NULL;
 
 		if (of && json_is(pool, "name", of->name))
 			json_append(json_child(pool, "declined", "[]"), "%s",

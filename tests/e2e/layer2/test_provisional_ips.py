@@ -112,8 +112,10 @@ def test_ip_that_a_program_keeps_on_a_node(lab, family):
         lab.pool(addresses=[f"{own}-{floating}"])
         wait_confirmed(lab, "web", floating)
         lab.service("second", selector={"app": "web"}, ipFamilies=[f"IPv{family}"])
-        assert f'another program on node "{nodes[0].name}"' in lab.wait_event("second", "AnnouncementSuppressed")["message"]
+        assert "another program on a node" in lab.wait_event("second", "AllocationFailed")["message"]
+        assert not lab.addresses("second"), "kube-proxy would take the program's traffic"
         assert [repliers(lab, ip) for ip in (own, other)] == [{node.mac} for node in nodes[:2]]
+    lab.wait_addresses("second")
 
 
 def test_established_ips_stay(lab, host):
