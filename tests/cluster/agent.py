@@ -27,9 +27,9 @@ from .container import timestamp
 from .pod import Pod
 
 LOG = logging.getLogger("agent")
-LEASE_PERIOD_S = 1.0
-LEASE_SECONDS = 4
-NODE_STATUS_PERIOD_S = 10
+LEASE_PERIOD_S = 3
+LEASE_SECONDS = 5
+NODE_STATUS_PERIOD_S = 60
 
 
 class Agent:
@@ -213,24 +213,25 @@ class Agent:
             await self.client.request("POST", path, self._lease())
 
     async def _heartbeat(self):
-        """Renews the Lease every second. Updates the Node status periodically, and immediately if the control plane has
-        marked the Node NotReady.
+        """Renews the Lease and updates the Node status periodically, and within a second if the control plane has marked the
+        Node NotReady.
         """
         pushed = 0
         while True:
             try:
-                await asyncio.wait_for(self._renew_lease(), 2)
-                if time.monotonic() - self._renewed > LEASE_SECONDS:
-                    # The API server was unreachable: watches may be stuck and the Node may be NotReady.
-                    pushed = 0
-                    self._start_informers()
-                self._renewed = time.monotonic()
-                if time.monotonic() - pushed > NODE_STATUS_PERIOD_S or self._marked_down():
+                if not pushed or time.monotonic() - self._renewed > LEASE_PERIOD_S:
+                    await asyncio.wait_for(self._renew_lease(), 2)
+                    if time.monotonic() - self._renewed > LEASE_SECONDS:
+                        # The API server was unreachable: watches may be stuck and the Node may be NotReady.
+                        pushed = 0
+                        self._start_informers()
+                    self._renewed = time.monotonic()
+                if not pushed or time.monotonic() - pushed > NODE_STATUS_PERIOD_S or self._marked_down():
                     await asyncio.wait_for(self._push_node_status(), 2)
                     pushed = time.monotonic()
             except (kube.ApiError, aiohttp.ClientError, asyncio.TimeoutError, OSError) as error:
                 LOG.info("heartbeat: %r", error)
-            await asyncio.sleep(LEASE_PERIOD_S)
+            await asyncio.sleep(1)
 
     def _marked_down(self):
         node = self._own_node.objects.get(("", self.node["name"]))

@@ -177,7 +177,7 @@ class Container:
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                start_new_session=True,
+                process_group=0,
                 pass_fds=[write_fd],
             )
         finally:
@@ -202,7 +202,7 @@ class Container:
         try:
             with open(self.log_path(), "ab") as log:
                 self.log_reader = await asyncio.create_subprocess_exec(
-                    "cat", stdin=read_fd, stdout=log, start_new_session=True
+                    "cat", stdin=read_fd, stdout=log, process_group=0
                 )
         except OSError:
             os.close(write_fd)

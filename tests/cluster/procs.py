@@ -64,7 +64,7 @@ class Process:
                 stderr=subprocess.STDOUT,
                 env=environment(self.env),
                 cwd=self.cwd,
-                start_new_session=True,
+                process_group=0,  # In a new session, the child could escape the niceness that hack/test has set.
             )
         finally:
             if self.log:
@@ -127,7 +127,8 @@ def is_stopped(pid):
 
 def wait_until(condition, timeout, what, interval=0.05):
     """Polls condition() and returns its first true value. After `timeout` seconds, raises TimeoutError naming `what`."""
-    deadline = time.monotonic() + timeout
+    since = time.monotonic()
+    deadline = since + timeout
     while True:
         start = time.monotonic()
         value = condition()
@@ -136,5 +137,5 @@ def wait_until(condition, timeout, what, interval=0.05):
             return value
         if now >= deadline:
             raise TimeoutError(f"{what}: timed out after {timeout:g} s")
-        # Poll expensive conditions less often, to leave CPU time for the system under test.
-        time.sleep(max(interval, min(2 * (now - start), 10 * interval)))
+        # Poll less often for an expensive condition or in a long wait, to leave CPU time for the system under test.
+        time.sleep(max(interval, min(max(4 * (now - start), (now - since) / 10), 10 * interval, deadline - now)))
