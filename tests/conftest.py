@@ -18,6 +18,7 @@ NOT_RUN = 77  # the exit status if all tests were skipped
 def pytest_configure(config):
     config.addinivalue_line("markers", "full: runs only in `hack/test full`")
     config.addinivalue_line("markers", "cpu_hog: keeps a core busy, so the full run starts nothing beside it")
+    config.addinivalue_line("markers", "spoils_cluster: leaves damage behind, so the next test gets new fixtures")
     config.addinivalue_line("markers", "requires(check): check() returns why this machine cannot run the test, or None")
     subprocess.Popen = crashes.WatchedPopen
     reports = contextlib.ExitStack()
@@ -34,6 +35,12 @@ def pytest_runtest_setup(item):
     for marker in item.iter_markers("requires"):
         if reason := marker.args[0]():
             pytest.skip(reason)
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item):
+    if item.get_closest_marker("spoils_cluster"):
+        item.session._setupstate.teardown_exact(None)
 
 
 def _fail_if_skipped(report):

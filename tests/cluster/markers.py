@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Markers that select tests. tests/conftest.py applies them.
 
-    @pytest.mark.full        runs only in `hack/test full`, or when named on the command line
-    @pytest.mark.cpu_hog     in tests/e2e: keeps a core busy, so it runs alone, and only in the full run
-    @requires(check)         check() returns None, or the reason why this machine cannot run the test
+    @pytest.mark.full            runs only in `hack/test full`, or when named on the command line
+    @pytest.mark.cpu_hog         in tests/e2e: keeps a core busy, so it runs alone, and only in the full run
+    @pytest.mark.spoils_cluster  leaves damage behind, such as a node that is off, so the next test gets a new cluster
+    @requires(check)             check() returns None, or the reason why this machine cannot run the test
 
 A test whose requirement is not met is listed as not run, with the reason. If the variable CI is set, it fails.
 """

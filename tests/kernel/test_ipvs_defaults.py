@@ -105,7 +105,7 @@ def test_rollout(lab, guest, guest_pod):
         assert all("Reset" in why for _, why in connections.broken.values()), connections.broken
 
 
+@pytest.mark.spoils_cluster
 def test_dead_node(lab, guest, guest_pod):
-    """This test must run last, because it leaves the other node powered off."""
     set_policy(lab, guest, "Cluster")
     assert_bypasses_dead_node(lab, guest, guest_pod)

@@ -200,11 +200,9 @@ def test_ipvs_bgp(lab, guest, guest_pod):
             assert frr.neighbor(node_ip)["remoteRouterId"] not in guest.run("ip address show kube-ipvs0")
 
 
+@pytest.mark.spoils_cluster
 def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
-    """In IPVS mode, the VIPs reply to ping, and traffic bypasses the pod on a dead node.
-
-    This test must run last, because it leaves the node that runs the operator powered off.
-    """
+    """In IPVS mode, the VIPs reply to ping, and traffic bypasses the pod on a dead node."""
     guest.use_proxy("ipvs")
     client, addresses = lab.cluster.client(), lab.addresses("lan")
     lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Cluster"}}, lab.namespace)

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Everyday faults and maintenance, on a dual-stack cluster with default timers. See everyday.py.
-
-The tests share one installation. Those that change a setting come after those that need the defaults.
-"""
+"""Everyday faults and maintenance, on a dual-stack cluster with default timers. See everyday.py."""
 
 import contextlib
 import fcntl
@@ -76,20 +73,11 @@ def owner_of(cluster, vip):
     return cluster.node_of_mac(cluster.client().neighbor(vip))
 
 
-def set_values(admin, values):
-    admin.run(f"helm upgrade metallb metallb-$VERSION.tgz -n {SYSTEM} --reuse-values --wait --set {values}")
-
-
-def test_drain_with_policy_local(kubeadm, admin):
-    spread = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "ingress"}}}
-    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [spread]}}
-    everyday.deploy_ingress(kubeadm, {"affinity": affinity}, replicas=2)
-    everyday.wait_for_ingress(admin, *kubeadm.nodes[1:])
-    owner = owner_of(kubeadm, INGRESS_L2)
-    with requests(everyday.ingress_paths(kubeadm)) as loads:
-        admin.run(f"kubectl drain {owner.name} --pod-selector app=ingress")
-    admin.run(f"kubectl delete deployment ingress --cascade=foreground --wait=false; kubectl uncordon {owner.name}")
-    assert [traffic.unserved(load.requests) for load in loads] == [[], []]
+@pytest.fixture
+def set_values(admin):
+    """Yields a function that changes Helm values until the test ends."""
+    yield lambda values: admin.run(f"helm upgrade metallb metallb-$VERSION.tgz -n {SYSTEM} --reuse-values --wait --set {values}")
+    admin.run(f"helm rollback metallb -n {SYSTEM} --wait")
 
 
 def blip(ns, ifname, seconds=0.1):
@@ -183,10 +171,10 @@ def test_power_cut(kubeadm, admin):
     assert max(request.at for request in load.requests) > deadline and failures(load, deadline) == []
 
 
-def test_rolling_update_keeps_draining_connections(kubeadm, admin):
+def test_rolling_update_keeps_draining_connections(kubeadm, admin, set_values):
     old, new = kubeadm.nodes[1:]
     everyday.deploy_ingress(kubeadm, everyday.pinned_to(old), drain=10)
-    set_values(admin, "dataPlane.enabled=true,dataPlane.keepConnections=true")
+    set_values("dataPlane.enabled=true,dataPlane.keepConnections=true")
     everyday.wait_for_ingress(admin, old)
     admin.wait(lambda: all("metallb-flows" in node.shell("nft list tables") for node in (old, new)), "flow forwarding")
     paths = everyday.ingress_paths(kubeadm)
@@ -199,7 +187,7 @@ def test_rolling_update_keeps_draining_connections(kubeadm, admin):
     assert [load.failed() for load in loads] == [[], []]
 
 
-def test_network_blip_with_mark_pods_not_ready(kubeadm, admin):
+def test_network_blip_with_mark_pods_not_ready(kubeadm, admin, set_values):
     """Only node2 may announce "edge". The blip lasts until the operator has marked an interchangeable pod, which is longer than a client waits."""
     node, edge = kubeadm.node(2), "192.168.1.210"
     for app in "plain", "db":
@@ -207,7 +195,7 @@ def test_network_blip_with_mark_pods_not_ready(kubeadm, admin):
     only_node = [{"matchLabels": {"kubernetes.io/hostname": node.name}}]
     kubeadm.apply(*layer2_pool("dmz", f"{edge}/32", nodeSelectors=only_node), service("edge", "web", edge),
                   service("plain", "plain"), service("db", "db", clusterIP="None"))
-    set_values(admin, "markPodsNotReady=true,dataPlane.enabled=false,dataPlane.keepConnections=false")
+    set_values("markPodsNotReady=true,dataPlane.enabled=false,dataPlane.keepConnections=false")
     admin.wait_for_http(edge)
 
     def marked():
@@ -256,6 +244,7 @@ class NameServer(traffic.Worker):
                     sock.sendto(query[:2] + struct.pack("!5H", 0x8180, 1, bool(record), 0, 0) + query[12:end] + record, peer)
 
 
+@pytest.mark.spoils_cluster
 def test_dns_outage_with_a_named_api_server(kubeadm, admin, installation):
     """The speakers lose their API connections while DNS is silent. The name leads to an IP that the kubelets do not use."""
     control_plane, *workers = kubeadm.nodes

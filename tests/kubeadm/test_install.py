@@ -687,11 +687,11 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
 
 
 @pytest.mark.full
+@pytest.mark.spoils_cluster
 def test_node_loss(admin):
     """With default settings, requests succeed again within 1 s after any node is powered off.
 
-    This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts until
-    Kubernetes marks the node NotReady.
+    Only the first power-off lasts until Kubernetes marks the node NotReady.
     """
     with node_loss.prepared(admin, node_loss.DEFAULT) as router:
         for role in node_loss.ROLES:

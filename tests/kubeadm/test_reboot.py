@@ -73,11 +73,11 @@ def test_reboot(kubeadm, admin, worker, until_not_ready):
     assert_served(loads, start, 1, routes)
 
 
+@pytest.mark.spoils_cluster
 def test_reset_and_delete_the_node(kubeadm, admin):
     """`kubeadm reset` kills the speaker, which announces nothing. The node's pod stays ready until the garbage collector deletes it.
 
     The BGPPeer loses its graceful restart first, with which the router would retain a killed speaker's routes.
-    This test must run last, because the node does not join again.
     """
     peer = kubeadm.get("BGPPeer", "tor", SYSTEM)
     kubeadm.kubectl("-n", SYSTEM, "delete", "bgppeer", "tor")

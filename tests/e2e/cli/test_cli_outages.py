@@ -271,7 +271,7 @@ def test_api_server_unreachable(cluster, tmp_path):
 
 
 def test_without_a_crd(lab):
-    """`status` reports a missing CRD. This test must run last, because deleting a CRD also deletes its objects."""
+    """`status` reports a missing CRD."""
     cluster = lab.cluster
     cluster.kubectl("delete", "crd", "l2advertisements.metallb.io")
     try:

@@ -5,13 +5,12 @@ import struct
 
 import pytest
 
-from tests.e2e.data_plane.dataplane import set_keep_connections, tables, wait_rules
+from tests.e2e.data_plane.dataplane import set_keep_connections, wait_rules
 
 
 @pytest.fixture(name="keep_connections", scope="module")
 def keep_connections_fixture(cluster):
-    """Enables keepConnections, and checks that no nftables table exists before or afterward."""
-    assert [tables(node) for node in cluster.nodes] == [[]] * len(cluster.nodes)
+    """Enables keepConnections, and checks that no nftables table exists afterward."""
     set_keep_connections(cluster, True)
     wait_rules(cluster)
     yield

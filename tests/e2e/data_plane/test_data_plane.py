@@ -174,8 +174,9 @@ def mark_endpoints_unready(lab, node):
         lab.api.request("PUT", f"{path}/{item['metadata']['name']}", item)
 
 
+@pytest.mark.spoils_cluster
 def test_power_off(lab):
-    """Traffic bypasses the pod on a powered-off node. This test must run last, because the node stays off."""
+    """Traffic bypasses the pod on a powered-off node."""
     (owner, _, victim), client = lab.cluster.nodes, lab.cluster.client()
     with contextlib.ExitStack() as stack:
         blocked = stack.enter_context(traffic.Load(lab.cluster.client("outsider"), targets(lab, RESTRICTED), rate=10, timeout=1))

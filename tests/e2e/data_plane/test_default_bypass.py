@@ -67,8 +67,8 @@ def test_unavailability_is_no_fault(lab):
     lab.wait(lambda: not reported(), TIMEOUT, "the end of the report")
 
 
+@pytest.mark.spoils_cluster
 def test_dead_node_costs_no_request(lab):
-    """This test must run last, because the node stays off."""
     owner, _, victim = lab.cluster.nodes
     victim.isolate()
     with traffic.Load(lab.cluster.client(), [(vip, 80) for vip in lab.vips], rate=20, timeout=20) as load:

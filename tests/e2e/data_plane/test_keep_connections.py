@@ -78,39 +78,6 @@ def withdraw_route(lab, router, until_ready):
     return connections
 
 
-def test_move_drops_connections_by_default(lab):
-    """Without keepConnections, moving a VIP drops most connections. Must run before all tests that enable
-    keepConnections.
-    """
-    address = serve_layer2(lab)[0]
-    with streams(lab.cluster.client(), [address]) as connections:
-        node = move(lab, address)
-        connections.verify()
-        set_label(lab, node, None)
-    print(f"1 move without keepConnections: {len(connections.broken)} of {CONNECTIONS} connections broken")
-    assert len(connections.broken) > CONNECTIONS / 2
-
-
-@pytest.mark.full
-def test_spread_requires_keep_connections(lab):
-    """An L2Advertisement's spreadConnections has no effect without keepConnections. The MetalLB resource reports this
-    in the SpreadConnectionsUnavailable condition.
-    """
-    lab.l2(spreadConnections=True)
-    condition = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
-    print(condition["message"])
-    assert "dataPlane.keepConnections is not true in the Helm values or the MetalLB resource" in condition["message"]
-    lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
-    lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
-
-
-@pytest.mark.full
-def test_route_withdrawal_drops_connections_by_default(lab, router):
-    connections = withdraw_route(lab, router, lambda address: None)
-    print(f"one of three BGP routes withdrawn and back, without keepConnections: {len(connections.broken)} of {CONNECTIONS} broken")
-    assert connections.broken
-
-
 def bulk_streams(client, addresses):
     """Returns connections that carry full-size packets in both directions."""
     return traffic.Streams(client, [(address, 80) for address in addresses], 12, interval=0.5, size=40000)

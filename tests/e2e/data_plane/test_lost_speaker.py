@@ -137,6 +137,7 @@ def test_marks_wait_for_the_pause_grace(lab):
     wait_recovered(lab)
 
 
+@pytest.mark.spoils_cluster
 def test_reset_and_deleted_node(lab):
     """As after kubeadm reset or k3s-killall.sh, the containers are killed and the kernel replies."""
     victim = lab.cluster.nodes[2]
@@ -150,6 +151,7 @@ def test_reset_and_deleted_node(lab):
     assert not late_failures(load, since, 1)
 
 
+@pytest.mark.spoils_cluster
 def test_uninstall(lab):
     """The client keeps the MAC address that it has, so its requests still reach kube-proxy."""
     owner = lab.cluster.nodes[0]

@@ -395,8 +395,9 @@ def test_removal(lab):
     use_gateways(lab)
 
 
+@pytest.mark.spoils_cluster
 def test_failover(lab):
-    """The next owner has its rules before the VIP moves, and bypasses the dead pod. This test leaves a node off."""
+    """The next owner has its rules before the VIP moves, and bypasses the dead pod."""
     dmz, vips = lab.networks["dmz"], lab.vips["dmz"][:2]
     wait_replies(lab, targets(lab, ["dmz"]))
     owner = owner_of(lab, vips[0])

@@ -106,9 +106,10 @@ def test_staggered_start_distributes_vips_by_hash(testbed, start):
 
 
 @pytest.mark.full
+@pytest.mark.spoils_cluster
 def test_etcd_restore(testbed):
     """The restore rewinds the resourceVersion, and one speaker restarts. All nodes must then advertise the Services that
-    exist, and only those. This test must run last, because kube-proxy and the node agents do not relist.
+    exist, and only those. kube-proxy and the node agents do not relist.
     """
     backup = testbed.cluster.state / "backup"
     testbed.cluster.control_plane.back_up(backup)

@@ -328,3 +328,14 @@ def test_delete_and_recreate(lab, installed):
     wait_installed(installed)
     lab.wait_single_owner(address)
     assert client.curl(address)
+
+
+def test_spread_requires_keep_connections(lab):
+    """An L2Advertisement's spreadConnections has no effect without keepConnections. The MetalLB resource reports this
+    in the SpreadConnectionsUnavailable condition.
+    """
+    lab.l2(spreadConnections=True)
+    condition = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
+    assert "dataPlane.keepConnections is not true in the Helm values or the MetalLB resource" in condition["message"]
+    lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
+    lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")

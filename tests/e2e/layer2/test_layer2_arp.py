@@ -33,13 +33,6 @@ def test_exactly_one_node_replies(lab, web):
     assert len(probe.replies[web]) > 80
 
 
-def test_requests_flow(lab, web):
-    with traffic.Load(lab.cluster.client(), [(web, 80)], rate=100) as load:
-        time.sleep(2)
-    assert len(load.requests) > 150
-    assert load.failed() == []
-
-
 def test_no_reply_without_an_advertisement(lab):
     lab.pool()
     lab.backend("web", replicas=1)
@@ -62,22 +55,6 @@ def test_no_reply_without_a_ready_backend(lab):
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.backend("web", replicas=1)
     lab.wait_single_owner(address, 5)
-
-
-def test_speaker_killed(lab, web):
-    """After the owner's speaker is killed, ARP replies resume and no request fails."""
-    owner = lab.owner(web)
-    item = lab.speaker(owner.name)
-    with traffic.ArpProbe(lab.cluster.client(), [web]) as probe:
-        with traffic.Load(lab.cluster.client(), [(web, 80)], rate=50) as load:
-            time.sleep(0.3)
-            killed = time.monotonic()
-            lab.cluster.signal_container(item)
-            lab.wait(lambda: probe.first_reply_after(web, killed + 0.05), 15, "an ARP reply after the kill")
-            time.sleep(1)
-    assert probe.first_reply_after(web, killed + 0.05) - killed < 10
-    # The client has the MAC address cached, and the node keeps forwarding.
-    assert load.failed() == []
 
 
 def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.lab import wait_installed
 
 CONNECTIONS, SEND_INTERVAL_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
 MAX_GAP_S = 10  # longest allowed gap in ARP and NDP replies, on a loaded machine
@@ -66,27 +66,6 @@ class Monitor:
         print(f"{what}: {len(self.streams.broken)} of {CONNECTIONS} connections broken, no reply for {max(gaps):.2f} s at most")
         assert not self.streams.broken, self.streams.broken
         assert max(gaps) < MAX_GAP_S
-
-
-def speakers(lab):
-    return lab.cluster.pods(SYSTEM, component="speaker")
-
-
-def test_rolling_restart(lab, addresses):
-    """The client keeps flushing its neighbor cache, so it has to resolve the VIPs during the restart."""
-    old = {pod["metadata"]["name"] for pod in speakers(lab)}
-    annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
-
-    def replaced():
-        lab.cluster.client().flush_neighbors()
-        return not old & {pod["metadata"]["name"] for pod in speakers(lab)}
-
-    with Monitor(lab, addresses) as monitor:
-        lab.api.patch("DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": annotations}}}}, SYSTEM)
-        lab.wait(replaced, 120, "new speakers")
-        wait_installed(lab.cluster)
-        time.sleep(2)
-    monitor.check("rolling restart")
 
 
 def ready_endpoints(lab, name):

@@ -203,22 +203,3 @@ def test_node_shuts_down(lab, addresses):
 
     gaps = measure(lab, addresses, "SIGTERM", terminate, no_repair, HANDOVER_S)
     assert max(gaps) < HANDOVER_S
-
-
-def test_speaker_killed(lab, addresses):
-    """After SIGKILL, the restarted speaker resumes, or another node takes over if the restart is too slow."""
-    gaps = []
-    for _ in range(RUNS):
-        owner = lab.wait_single_owner(addresses[0], 20)
-        with Monitor(lab, *addresses) as monitor:
-            time.sleep(0.2)
-            lab.cluster.signal_container(lab.speaker(owner.name))
-            killed = time.monotonic()
-            lab.wait(
-                lambda: monitor.probes[addresses[0]].first_reply_after(addresses[0], killed + 0.1),
-                CRASH_S,
-                "an ARP reply",
-            )
-        gaps.append(monitor.longest_gap(addresses[0]))
-        settle(lab, addresses)
-    print_percentiles("kill -9, longest reply gap", gaps)

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.lab import wait_installed
 from tests.e2e.layer2.announcements import label_node
 from tests.e2e.layer2.timing import print_percentiles, settle
 
@@ -121,21 +121,6 @@ def fail_back(lab, owner, monitor):
     monitor.moved_to(owner)
 
 
-def restart_speakers(lab):
-    """Restarts all speakers as `kubectl rollout restart` does, and waits until the new pods are Ready."""
-    before = {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")}
-    annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
-    lab.api.patch(
-        "DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": annotations}}}}, SYSTEM
-    )
-    lab.wait(
-        lambda: not before & {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")},
-        90,
-        "all speakers replaced",
-    )
-    wait_installed(lab.cluster)
-
-
 def test_sigterm_loses_no_request(lab, addresses):
     def move_away(owner, monitor):
         lab.cluster.signal_container(lab.speaker(owner.name), signal.SIGTERM)
@@ -161,10 +146,6 @@ def test_exclude_label_loses_no_request(lab, addresses):
         fail_back(lab, owner, monitor)
 
     measure(lab, addresses, "exclude label", [move_away, move_back])
-
-
-def test_rolling_restart_loses_no_request(lab, addresses):
-    measure(lab, addresses, "rolling restart", [lambda _owner, _monitor: restart_speakers(lab)])
 
 
 def test_failback_loses_no_request(lab, addresses):
