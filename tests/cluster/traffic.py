@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import dataclasses
 import itertools
+import os
 import select
 import socket
 import struct
@@ -37,6 +38,8 @@ def readable(sock, seconds):
 class Worker:
     """A thread in a namespace. Subclasses implement body(), which returns when self.stopping is set."""
 
+    niceness = -10  # A client is another machine, which the clusters' load does not delay. One that never waits sets 0.
+
     def __init__(self, ns):
         self._ns = ns
         self._error = None
@@ -47,6 +50,8 @@ class Worker:
     def _main(self):
         try:
             self._ns.enter()
+            with contextlib.suppress(PermissionError):
+                os.nice(self.niceness)  # On Linux, this applies only to the thread.
             self.body()
         except BaseException as error:  # re-raised by __exit__
             self._error = error

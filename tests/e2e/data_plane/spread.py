@@ -94,6 +94,8 @@ def udp_pods(udp_flows):
 class Downloads(traffic.Worker):
     """Counts the bytes that parallel downloads receive in a fixed time."""
 
+    niceness = 0
+
     def __init__(self, client, address, seconds, count=30):
         super().__init__(client.ns)
         self._target = address, 80

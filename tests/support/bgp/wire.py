@@ -169,6 +169,8 @@ def checksum(data):
 class SynFlood(Worker):
     """Floods SYNs with spoofed, unreachable source addresses from one thread, using a fixed seed."""
 
+    niceness = 0
+
     def __init__(self, ns, network, target, port=179):
         super().__init__(ns)
         self._hosts = ipaddress.ip_network(network)
