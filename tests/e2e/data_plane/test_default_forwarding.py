@@ -101,7 +101,8 @@ def test_other_subnet_gets_a_reset(lab):
             lab.wait(lambda: streams.broken, TIMEOUT, "a reset")
             assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
         assert_all_reset(streams)
-    wait_no_rules(lab)
+        lab.wait(lambda: all(lab.owner(vip) is owner for vip in vips), TIMEOUT, "the return")
+        wait_no_rules(lab)
 
 
 @pytest.mark.full
