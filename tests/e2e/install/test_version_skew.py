@@ -19,7 +19,7 @@ from tests.cluster.markers import requires
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.failover.testbed import FailoverTestbed, connections, dropped, loads
 from tests.e2e.install import versions
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.lab import SYSTEM, ingress_of, pod_ready
 from tests.e2e.static_mode.static_lab import VIPS, get, net_fixture, open_idle_connections, served_by  # noqa: F401
 from tests.helm import chart
 
@@ -156,7 +156,10 @@ class SkewTestbed(FailoverTestbed):
         def template_changed():
             return all(self._is_current(each["spec"]["template"]) for each in self.cluster.api.list("DaemonSet", SYSTEM))
 
-        self.version = version
+        def ips():
+            return {item["metadata"]["uid"]: ingress_of(item) for item in self.cluster.api.list("Service")}
+
+        self.version, before = version, ips()
         with self._only_deletable_speaker(self.owner):
             replaced = self._speaker_name(self.owner)
             start(version)
@@ -167,7 +170,16 @@ class SkewTestbed(FailoverTestbed):
             assert first != second == third
             yield
         self.wait_installed()
-        assert self.speaker_versions() == [first] * 3
+        assert self.speaker_versions() == [first] * 3 and ips().items() >= before.items()
+
+    def wait_all_is_read(self):
+        """Waits until the running version's operator, speakers and plugin have no complaint about any stored object."""
+        def results():
+            return [state.get("status", {}).get("result") for state in self.cluster.api.list("ConfigurationState", SYSTEM)]
+
+        self.wait(lambda: results() == ["Valid"] * 4, "a valid configuration")
+        status = [find_program(self.version.programs, "kubectl-metallb"), "status"]
+        self.wait(lambda: subprocess.run(status, env=self.cluster.kubectl_env(), check=False).returncode == 0, "that version's status")
 
     def move_to(self, node):
         self.advertise("moving", nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": node.name}}])
@@ -229,10 +241,12 @@ def test_upgrade_and_rollback_with_default_settings(testbed, builds):
     with testbed.undisturbed([*testbed.layer2, testbed.everywhere[0], testbed.graceful, testbed.graceful_local]):
         with testbed.rollout(testbed.installer.upgrade, new):
             testbed.wait_nodes_pass()
+        testbed.wait_all_is_read()
         assert all("--default-bypass=true" in pod["spec"]["containers"][0]["args"] for pod in testbed.cluster.pods(SYSTEM, component="speaker"))
         with testbed.rollout(testbed.installer.roll_back, old):
             testbed.wait_nodes_pass()
         testbed.wait_nodes_pass()
+        testbed.wait_all_is_read()
 
 
 class ApiRequests(traffic.Worker):
