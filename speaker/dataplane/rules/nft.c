@@ -308,7 +308,7 @@ static void ct_tuple(struct nft *n, enum ip_conntrack_dir dir, enum nft_ct_keys 
 	struct nftnl_expr *e = expression(n, "ct");
 
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
-	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, dir);
+	nftnl_expr_set_u8(e, NFTNL_EXPR_CT_DIR, (uint8_t)dir);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
