@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, unit, client, conformance, smoke, chart, e2e, load, sanitizers, kubeadm, nftables, kernel, oldest, packaging, debian, fuzz]
+        part: [lint, unit, client, conformance, smoke, chart, e2e, install, load, sanitizers, kubeadm, nftables, kernel, oldest, packaging, debian, fuzz]
     uses: ./.github/workflows/test.yaml
     with:
       part: ${{ matrix.part }}
@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [smoke, e2e, kubeadm, nftables, kernel]
+        part: [smoke, e2e, install, kubeadm, nftables, kernel]
     uses: ./.github/workflows/test.yaml
     with:
       part: ${{ matrix.part }}
