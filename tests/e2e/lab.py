@@ -109,6 +109,7 @@ def clean_up(cluster, lab):
     """
     if cluster.faults:
         cluster.faults.clear()
+    cluster.control_plane.restart_stale_controllers()
     for node in cluster.nodes:
         if not node.agent.alive():
             node.start()
