@@ -54,20 +54,25 @@ def findings(lab, check):
     return code, [finding for finding in json.loads(out)["findings"] if finding["check"] == check]
 
 
-def apply_fixes(lab, node, check, *texts):
-    """Waits for a failure with each text, runs the commands in their fixes, and waits until the findings end."""
+def apply_fixes(lab, node, check, *texts, by_hand=None):
+    """Waits for a failure with each text, runs the commands in their fixes, and waits until the findings end.
+
+    `by_hand` is the command for fixes that must have none, because it could do harm.
+    """
     lab.wait(lambda: len(findings(lab, check)[1]) == len(texts), 60, f"the findings of {check}")
     code, found = findings(lab, check)
     assert code == 1 and all(any(text in finding["message"] for finding in found) for text in texts), found
-    for finding in found:
-        node.ns.run(["sh", "-c", finding["command"]])
+    assert all(("command" in finding) != bool(by_hand) for finding in found), found
+    for command in [by_hand] if by_hand else [finding["command"] for finding in found]:
+        node.ns.run(["sh", "-c", command])
     lab.wait(lambda: not findings(lab, check)[1], 60, f"the end of the findings of {check}")
 
 
 def test_vip_left_on_a_node(lab, dmz):
     dmz.stack.callback(dmz.other.ns.run, ["ip", "address", "del", f"{VIPS['IPv4']}/32", "dev", "lo"], check=False)
     dmz.other.ns.ip(f"address add {VIPS['IPv4']}/32 dev lo", f"address add {VIPS['IPv6']}/64 dev eth1 nodad")
-    apply_fixes(lab, dmz.other, "configured-vips", *(f"{dmz.other.name} has the VIP {vip} " for vip in VIPS.values()))
+    apply_fixes(lab, dmz.other, "configured-vips", *(f"{dmz.other.name} has the VIP {vip} " for vip in VIPS.values()),
+                by_hand=f"ip address del {VIPS['IPv4']}/32 dev lo && ip address del {VIPS['IPv6']}/64 dev eth1")
     for vip in VIPS.values():
         wait_served(lab, dmz, vip)
 

@@ -38,8 +38,9 @@ def test_declaring_the_pool_annotation_ends_the_writes(lab):
         return unknown and patch(lab, "", {"metadata": {"annotations": dict.fromkeys(unknown)}})
 
     lab.pool()
+    lab.l2()
     lab.service("web", {FROM_POOL: "pool"})
-    lab.wait_addresses("web")
+    lab.wait(lambda: "metallb.io/last-allocated-ips" in lab.get("web")["metadata"]["annotations"], 10, "a settled IP")
     assert fight(lab, 2, strip) == 1
 
 
