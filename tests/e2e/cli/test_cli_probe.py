@@ -559,8 +559,14 @@ def unknown_community(s):
     s.replace("BGPAdvertisement", "bgp", communities=["nosuch"])
 
 
+def end_graceful_restart(s):
+    """The router would otherwise keep the routes for a minute after the rollout that changes the backend."""
+    s.lab.api.patch("BGPPeer", "tor", {"spec": {"enableGracefulRestart": False}}, SYSTEM)
+
+
 @fault("install frr-k8s", bgp=True, alert=UNANNOUNCED, describe="install frr-k8s")
 def frr_k8s_is_missing(s):
+    end_graceful_restart(s)
     s.undo.callback(set_backend, s.lab.cluster, "")
     set_backend(s.lab.cluster, "frr-k8s")
     return lambda: set_backend(s.lab.cluster, "native")
@@ -568,6 +574,7 @@ def frr_k8s_is_missing(s):
 
 @fault("cannot write the FRRConfiguration", "no-such-namespace", bgp=True, alert=UNANNOUNCED, describe="no-such-namespace")
 def frr_configuration_rejected(s):
+    end_graceful_restart(s)
     s.undo.callback(s.lab.api.delete, "CustomResourceDefinition", CRD)
     s.undo.callback(set_backend, s.lab.cluster, "")
     s.undo.callback(set_internal, s.lab.cluster)
