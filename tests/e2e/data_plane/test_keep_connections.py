@@ -60,12 +60,12 @@ def assert_survived(what, connections):
     assert not connections.broken, connections.broken
 
 
-def withdraw_route(lab, router, until_ready):
+def withdraw_route(lab, router):
     """Holds connections open through a three-way ECMP route while one node withdraws and readvertises its path."""
     frr, address, prefix = advertise_service(lab, router)
     leaving = lab.cluster.nodes[0]
     remote = client_behind(lab, frr)
-    until_ready(address)
+    wait_vip_in_rules(lab, address)
     try:
         with streams(remote, [address]) as connections:
             set_label(lab, leaving, "")
@@ -222,7 +222,7 @@ def test_unknown_flows_are_reset(lab, addresses):
 @pytest.mark.full
 def test_route_withdrawn(lab, router, keep_connections):
     """The router rehashes the flows from three next hops to the remaining two."""
-    connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
+    connections = withdraw_route(lab, router)
     assert_survived("one of three BGP routes withdrawn and back", connections)
 
 
@@ -272,7 +272,7 @@ def test_nodes_behind_a_router(lab, racks):
 
 @pytest.mark.full
 def test_route_withdrawn_behind_a_router(lab, racks, router):
-    connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
+    connections = withdraw_route(lab, router)
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
