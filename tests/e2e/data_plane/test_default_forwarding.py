@@ -87,7 +87,7 @@ def test_dead_owner(lab):
 
 @pytest.mark.full
 def test_other_subnet_gets_a_reset(lab):
-    """The connections are reset while their node is still paused."""
+    """The connections are reset while their node is still paused. The VIPs do not return, which would reset the newer ones."""
     vips, gateway = expose(lab, externalTrafficPolicy="Local", pods=1), lab.cluster.client("gateway")
     gateway.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1, "net.ipv4.conf.all.send_redirects": 0,
                         "net.ipv4.conf.eth0.send_redirects": 0})
@@ -101,8 +101,9 @@ def test_other_subnet_gets_a_reset(lab):
             lab.wait(lambda: streams.broken, TIMEOUT, "a reset")
             assert not any("metallb-flows" in our_tables(node) for node in lab.cluster.nodes)
         assert_all_reset(streams)
-        lab.wait(lambda: all(lab.owner(vip) is owner for vip in vips), TIMEOUT, "the return")
-        wait_no_rules(lab)
+        time.sleep(6)  # The VIPs can return for 5 s.
+        assert owner not in [wait_owner(lab, vip) for vip in vips]
+    wait_no_rules(lab)
 
 
 @pytest.mark.full
