@@ -16,6 +16,7 @@ import urllib.parse
 import pytest
 import yaml
 
+from tests.cluster.netns import Netns
 from tests.e2e.bgp.bgp_lab import POOL4, peer, router_fixture, serve, wait_sessions  # noqa: F401
 from tests.e2e.cli.dashboard_server import dashboard, dashboard_process
 from tests.e2e.cli.plugin import plugin
@@ -233,7 +234,9 @@ def test_stopped_router_marks_only_bgp_services(lab, page, router):
 @contextlib.contextmanager
 def served_page(model, width=1280):
     """Yields a browser that shows the page for a synthetic status, and the server."""
-    with fake_cluster.serve(model) as server, Chromium(width=width) as browser:
+    # Chromium cancels its waiting requests when an interface changes, as it does when another test starts a cluster.
+    with (contextlib.closing(Netns.create("browser")) as ns, ns.call(lambda: fake_cluster.serve(model)) as server,
+          ns.call(lambda: Chromium(width=width)) as browser):
         try:
             browser.open(server.url)
             yield browser, server
